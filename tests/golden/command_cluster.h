@@ -27,7 +27,8 @@ class CommandCluster {
     Request request;
     request.row = NodeCommands().Find(args[0]);
     request.args = args;
-    request.consistency = &consistency_;
+    request.atomicity = atomicity;
+    request.consistency = &consistency;
     request.deadline_ms = nodes.now_ms() + timeout_ms;
     auto answer = std::make_shared<std::string>();
     nodes.Submit(node, request, [answer](const std::string& reply) { *answer = reply; });
@@ -61,11 +62,10 @@ class CommandCluster {
     return messages;
   }
 
+  Consistency consistency;
+  Atomicity atomicity = Atomicity::kOff;
   std::vector<SmallCluster::Flying> arrived;
   SmallCluster nodes;
-
- private:
-  Consistency consistency_;
 };
 
 }  // namespace kindred

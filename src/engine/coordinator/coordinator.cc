@@ -10,6 +10,7 @@
 #include "coordinator/script_requests.h"
 #include "coordinator/staged_run.h"
 #include "keys/key_families.h"
+#include "request/internal_commands.h"
 #include "request/locate.h"
 #include "resp/errors.h"
 #include "routing/forward.h"
@@ -45,6 +46,30 @@ std::vector<std::string_view> LastPairsOf(Args args) {
     last[place->second + 1] = args[i + 1];
   }
   return last;
+}
+
+// The reply to the reads of a WATCH, if leases cover all its keys.
+std::optional<JobResult> LeasedRecordsOf(const Commands& commands, const CoordinatorParts& parts,
+                                         const Turn& turn) {
+  const auto is_read = [](const Commands::Command& each) { return each.row == &RecordRow(); };
+  if (!commands.multi || !commands.watches.empty() ||
+      !std::ranges::all_of(commands.list, is_read) || turn.view->is_alone() ||
+      turn.view->has_left())
+    return {};
+  JobResult result;
+  ReplyWriter reply(&result.reply, commands.protocol);
+  reply.Array(commands.list.size());
+  for (const Commands::Command& each : commands.list) {
+    const std::string& key = commands.keys[each.keys.front()];
+    const uint32_t vnode = turn.view->VnodeOfRecordKey(key);
+    Stripe& stripe = parts.stripes.OfVnode(vnode);
+    std::lock_guard lock(stripe.mutex());
+    const CachedRecord* const entry = parts.own_copy.FindLeased(stripe, key, vnode, turn);
+    if (entry == nullptr) return {};
+    result.after = std::max(result.after, entry->sequence);
+    RecordRow().read_record(entry->record, {}, {}, reply);
+  }
+  return result;
 }
 
 // DEL answers how many keys it has changed. MSET changes all that it has `named`.
@@ -83,7 +108,7 @@ Submitted Coordinator::Submit(const Request& request, std::string* reply, const 
       parts_.router.Send(job(), {}, turn);
       break;
     case Path::kKeyByKey:
-      RunSplit(request, id, turn);
+      RunSplit(request, ReplyToClient(id), turn);
       break;
     case Path::kTransaction:
       RunTransaction(request, id, job(), turn);
@@ -113,11 +138,15 @@ Job Coordinator::NewJob(const Request& request, uint64_t id, Path path, const Tu
   std::shared_ptr<Commands> commands =
       LocateCommands(turn.topology(), {&command, 1}, {}, as_multi, request.protocol);
   commands->reply_bytes_max = request.reply_bytes_max;
+  const bool is_joined = row.join != Join::kOneKey && !turn.view->is_alone();
+  const bool may_split = is_joined && request.atomicity == Atomicity::kAuto;
+  commands->is_segment = may_split && path == Path::kTransaction;
   Job job{std::move(commands), *request.consistency, request.deadline_ms,
           request.writer,      ReplyToClient(id),    {},
           request.connection};
   const bool has_many_keys = row.kind == RowKind::kManyKeys;
-  if (has_many_keys && (row.flags & kFlagWrite) == 0) job.FailAsRead();
+  if (may_split) SplitIfRefused(&job);
+  if ((has_many_keys || is_joined) && (row.flags & kFlagWrite) == 0) job.FailAsRead();
   if (path == Path::kSite || path == Path::kStaged) return job;
   if (MakesCollection(row)) StagedRun::IfTooLarge(parts_, transactions_, job.commands, &job);
   job.is_plain = !has_many_keys && row.join == Join::kOneKey;
@@ -138,10 +167,36 @@ bool Coordinator::MayJoinSegment(const Request& request, const Turn& turn) {
          (request.row->kind != RowKind::kScript || ErrorOfScript(parts_, request, turn).empty());
 }
 
-void Coordinator::RunSplit(Request request, uint64_t id, const Turn& turn) {
+// It may turn out only now that a key has no majority, that the values are too large, or that a
+// primary takes no transaction.
+void Coordinator::SplitIfRefused(Job* job) {
+  job->then = [this, whole = *job](JobResult&& result, const Turn& turn) {
+    if (result.outcome != Outcome::kRefused) return whole.then(std::move(result), turn);
+    const Commands::Command& command = whole.commands->list.front();
+    const Request request{.row = command.row,
+                          .args = command.args.args(),
+                          .db = command.db,
+                          .protocol = whole.commands->protocol,
+                          .consistency = &whole.consistency,
+                          .deadline_ms = turn.DeadlineMs(turn.timeout_ms),
+                          .writer = whole.writer,
+                          .atomicity = Atomicity::kAuto,
+                          .connection = whole.connection,
+                          .reply_bytes_max = whole.commands->reply_bytes_max};
+    const FailureReason reason = result.failure.reason;
+    const bool is_only_as_one =
+        whole.commands->MayWrite()
+            ? reason == FailureReason::kDiskFull && !AddsData(*whole.commands)
+            : reason == FailureReason::kDiskFailed || reason == FailureReason::kTopologyChanging;
+    const bool splits = is_only_as_one || reason == FailureReason::kGaveWay ||
+                        !RunsAsOne(request, KeysOf(*request.row, request.args), *turn.view);
+    splits ? RunSplit(request, whole.then, turn) : whole.then(std::move(result), turn);
+  };
+}
+
+void Coordinator::RunSplit(Request request, Job::Then then, const Turn& turn) {
   std::vector<std::string_view> args;
   if (request.row->join == Join::kAllOk) request.args = args = LastPairsOf(request.args);
-  Job::Then then = ReplyToClient(id);
   const KeyRange keys = KeysOf(*request.row, request.args);
   const bool has_parts = request.row->kind == RowKind::kWrite && keys.count > 1;
   const uint64_t tag = has_parts ? parts_.events.TagParts(request.writer) : request.writer;
@@ -186,12 +241,17 @@ Submitted Coordinator::SubmitCompound(const Request& request, const Turn& turn) 
           ReplyToClient(id),
           request.caller,
           request.connection};
+  if (std::optional<JobResult> watched = LeasedRecordsOf(*job.commands, parts_, turn)) {
+    job.then(*std::move(watched), turn);
+    return {.id = id};
+  }
   if (job.consistency.read.IsLocalQuorum()) job.consistency.read = Level::Quorum();
   const auto only_reads = [](const auto& each) { return (each.row->flags & kFlagReadonly) != 0; };
   if (!request.multi && std::ranges::all_of(request.commands, only_reads)) job.FailAsRead();
   job.ExplainNoQuorum(*turn.view);
   if (!request.multi && request.commands.size() == 1 && request.commands[0].row->name == "move") {
-    const auto& [row, args, db] = request.commands.front();
+    const Args args = request.commands.front().args;
+    const uint8_t db = request.commands.front().db;
     const std::string_view words[] = {MoveRow().name, args[1], args[1], "db", args[2]};
     StagedRun::IfTooLarge(parts_, transactions_,
                           LocateCommand(turn.topology(), {&MoveRow(), words, db}, request.protocol),
