@@ -3,23 +3,21 @@
 namespace kindred {
 
 SearchCommand SearchCommand::Of(const Request& request) {
-  // A user may be named "", which still has an address.
-  const bool has_user = request.user.data() != nullptr;
   return {request.row,
           {request.args.begin(), request.args.end()},
           request.db,
           request.protocol,
-          has_user ? std::optional<std::string>(request.user) : std::nullopt,
+          std::string(request.user),
           request.reply_bytes_max,
           request.connection};
 }
 
 absl::Status SearchCommand::CheckAccess(const Indexes& indexes,
                                         const search::IndexDefinition& index, bool writes) const {
-  if (!user.has_value()) return absl::OkStatus();
+  if (user.empty()) return absl::OkStatus();
   const std::vector<std::string_view> views = Views();
   for (const std::string& prefix : index.prefixes) {
-    if (!indexes.permits(*user, *row, views, prefix, writes))
+    if (!indexes.permits(user, *row, views, prefix, writes))
       return absl::PermissionDeniedError("NOPERM No permissions to access all keys of the index");
   }
   return absl::OkStatus();

@@ -2,7 +2,6 @@
 #ifndef KINDRED_SCATTER_SEARCH_COMMAND_H_
 #define KINDRED_SCATTER_SEARCH_COMMAND_H_
 
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,7 +23,7 @@ struct SearchCommand {
   std::vector<std::string> args;
   uint8_t db = 0;
   int protocol = 2;
-  std::optional<std::string> user;  // nothing: it may do anything
+  std::string user;  // see Request
   size_t reply_bytes_max = kNoReplyLimit;
   uint64_t connection = 0;
 };

@@ -65,9 +65,16 @@ void Acl::Override(Edit edit) {
   overrides_.fetch_add(1, std::memory_order_release);
 }
 
+std::string_view Acl::NameInRequests(const AclUser& user) {
+  return user.name.empty() ? " " : std::string_view(user.name);
+}
+
+std::shared_ptr<const AclUser> Acl::UserOfRequest(std::string_view name) {
+  return Now().users->Find(name == " " ? "" : name);
+}
+
 std::string Acl::WhyDenied(std::string_view name, const CommandRow& row, Args args) {
-  const Snapshot now = Now();
-  const std::shared_ptr<const AclUser> user = now.users->Find(name);
+  const std::shared_ptr<const AclUser> user = UserOfRequest(name);
   if (user == nullptr) return "the user is gone";
   const AclVerdict verdict = CheckAcl(*user, row, args);
   if (verdict.denied == AclDenied::kNothing) return {};

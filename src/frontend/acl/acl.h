@@ -58,8 +58,12 @@ class Acl {
   // Until it is called with null, this node's users are the roster's after `edit`.
   void Override(Edit edit);
 
-  // Why the user of this name may not run a command, for calls from scripts; empty if it is
-  // allowed.
+  // In a request, no name means an unrestricted user. So the user named "" goes by a space, which
+  // no name may contain.
+  static std::string_view NameInRequests(const AclUser& user);
+  std::shared_ptr<const AclUser> UserOfRequest(std::string_view name);  // null: it is gone
+
+  // Why a request's user may not run a command, for calls from scripts; empty if it is allowed.
   std::string WhyDenied(std::string_view name, const CommandRow& row, Args args);
 
   const CommandTable& commands() const { return commands_; }

@@ -263,7 +263,7 @@ Server::Server(const SessionFamilies& families, const Config& config, Shared& sh
   });
   shared.indexes().permits = [this](std::string_view name, const CommandRow& row, Args args,
                                     std::string_view prefix, bool writes) {
-    const auto user = acl_.Now().users->Find(name);
+    const auto user = acl_.UserOfRequest(name);
     return user != nullptr &&
            MayUsePrefix(*user, row, args, prefix, writes ? kMayReadAndWrite : kMayRead);
   };

@@ -333,7 +333,7 @@ class Session final : private Pipeline::Owner {
 
   // The user whose permissions a script has; empty: all.
   std::string_view ScriptUser() {
-    return user_.MayDoAnything() ? std::string_view() : user_.user().name;
+    return user_.MayDoAnything() ? std::string_view() : Acl::NameInRequests(user_.user());
   }
   // By which a script has this session answer INFO and its like (session_script.cc).
   std::shared_ptr<const ScriptCaller> AsScriptCaller();

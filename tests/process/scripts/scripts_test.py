@@ -209,5 +209,15 @@ def test_a_new_maxmemory_holds_for_the_next_script_wherever_that_runs(directory)
     assert all(str(reply).startswith("OOM ") for reply in replies), replies
 
 
+def test_a_user_with_an_empty_name_has_only_its_permissions_in_a_script(directory):
+    with Cluster(directory).start()[0].client() as client:
+        client("acl", "setuser", "", "on", ">secret", "+eval", "+get", "~*")
+        client("auth", "", "secret")
+        for key in "abcdefgh":  # of several primaries
+            assert client("eval", "return redis.call('get', KEYS[1])", 1, key) is None
+            denied = client("eval", "return redis.pcall('set', KEYS[1], 1).err", 1, key)
+            assert b"permissions" in (denied or b""), denied
+
+
 if __name__ == "__main__":
     run(globals())
