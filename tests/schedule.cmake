@@ -11,7 +11,7 @@ set(KINDRED_SIDE_BY_SIDE
   colocation watch repair scripts unblocking
   outage founding import live_import live_import_sources local join acl metrics
   collection_conflicts rest undecodable disk_faults export sentinel majority gossip
-  json_and_bloom s3 migrate valkey_server_commands
+  json_and_bloom search_twin search_cluster search_definitions redis_compat_search s3 migrate valkey_server_commands
   startup_import disk_damage swapdb avg_ttl key_events report redis_settings refusals
   released_data older_peers install package surroundings config links subcommands command_list
   pushes queued_commands)
@@ -19,11 +19,14 @@ set(KINDRED_SIDE_BY_SIDE
 # These are left to `make test-long`: a whole test, or with test:pattern the cases whose names match.
 # Every feature keeps a case with real processes in `make test`.
 set(KINDRED_LONG
-  bench_quick bench_quick_large bench_quick_transfers large_cluster memory service
+  bench_quick bench_quick_large bench_quick_transfers bench_quick_search fuzz_search_query
+  large_cluster memory service
   json_and_bloom_peers minio newer_commands sim_large_cluster sim_third_node
   redis_compat_node_2 redis_compat_node_3 redis_compat_killed
   redis_compat_cluster_map_changes:*other_libraries*
   redis_compat_queues:*laravel*,*sidekiq,*rq,*celery
+  redis_compat_search:*redisvl_and*
+  atomic:*ten_minutes*,*large_trans*,*without_a_majority*,*16_mib*
   backup:*when_nodes_die,*under_writes
   batches:*contention_is*
   clock:*nor_does_it*,*one_clock_ahead*
@@ -60,6 +63,7 @@ set(KINDRED_LONG
   restart:*expire_together*
   returning:*rolling_restart*
   script_keyspace:*many_keys_on_three*,*many_keys_of_one_slot
+  search_cluster:*joins_or*,*frees_its*
   sites:*repairs_a_node*,*large_hash*,*combines_keys*,*home_site_of_three,*second_site*
   staged_copies:*restore_is_staged*,*survives_the_death*,*keeps_changing*
   succession:*a_deep_repair*,*while_clients_write,*not_a_second_one,*another_node_is_away
