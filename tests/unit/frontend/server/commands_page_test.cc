@@ -62,10 +62,10 @@ std::string TablesOfSome() {
 TEST(CommandsPage, HasATableAGroupByName) {
   const std::string tables = TablesOfSome();
   const std::string head = "\n\n| command | what it does |\n| --- | --- |\n";
-  EXPECT_TRUE(tables.starts_with(
-      "\n## Kindred's own" + head + "| `OWNERS` | Tells. |\n" +        //
-      "\n## Connection" + head + "| `CLIENT TYPE <A \\| B>` |  |\n" +  //
-      "\n## Generic" + head + "| `DEL` | Deletes. **Here:** Atomic within the limits"))
+  EXPECT_TRUE(tables.starts_with("\n## Kindred's own" + head + "| `OWNERS` | Tells. |\n" +        //
+                                 "\n## Connection" + head + "| `CLIENT TYPE <A \\| B>` |  |\n" +  //
+                                 "\n## Generic" + head +
+                                 "| `DEL` | Deletes. **Here:** Atomic within the limits"))
       << tables;
   EXPECT_NE(tables.find("\n## String" + head +
                         "| `APPEND` | Appends N\\*M. Deprecated: use `SET` with `GET`. |\n"
