@@ -114,9 +114,10 @@ manifest:  ## Write conf/kubernetes/kindred.yaml anew from the Helm chart; needs
 
 bench: deps-build-test  ## Compare speed with Redis, or PEER=path/to/server, and with KVROCKS=path (BENCH="--write docs/performance.md" keeps the table)
 	$(configure_tests)
-	$(build) --target kindred kindred_load plain_store
+	$(build) --target kindred kindred_load plain_store vector_load
 	PEER="$(PEER)" KVROCKS="$(KVROCKS)" tests/bench/compare.py $(BENCH)
 	$(if $(BENCH),,PEER="$(PEER)" tests/bench/transfers.py)
+	$(if $(BENCH),,KVROCKS="$(KVROCKS)" tests/bench/search.py)
 
 asan tsan: deps-build-package-test
 	cmake --preset $@
