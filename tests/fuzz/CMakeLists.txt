@@ -54,7 +54,7 @@ kindred_fuzzer(record base causal)
 kindred_fuzzer(rdb base/bytes.cc base/lzf.cc base/number.cc base/quoted.cc rdb/encoding.cc
   rdb/packed.cc rdb/object.cc rdb/object_parser.cc rdb/stream_parser.cc rdb/file_parser.cc
   rdb/module_values.cc rdb/cbor_text.cc bloom/bloom_layout.cc json/json_value.cc json/json_text.cc
-  json/json_numbers.cc tree/node.cc)
+  json/json_numbers.cc tree/node.cc rdb/index_definitions.cc)
 kindred_fuzzer(json_path base/bytes.cc base/splices.cc json/json_value.cc json/json_numbers.cc
   json/json_text.cc json/json_path.cc json/path_search.cc json/json_edits.cc json/edit_list.cc
   json/json_lookup.cc json/json_matches.cc json/regex_*.cc)
