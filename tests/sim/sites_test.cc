@@ -451,8 +451,15 @@ TEST_P(Sites, ALocalReadDoesNotRepairOneKeyOfAHiddenTransaction) {
 TEST_P(Sites, ALocalDeleteRemovesWhatATransactionHasJustWritten) {
   for (const bool keeps_rule : {true, false}) {
     Start(2, 6, 6, {.site_barrier = keeps_rule});
-    Await(SendMulti(1, {{"set", "{a}", "v"}, {"set", "{b}", "v"}}));
-    Local(1, {"del", "{a}"});
+    // The coordinator shows the transaction at once, so the delete gets its majority without it.
+    const ClusterView& view = world_->node(1).node().view();
+    const uint32_t vnode = view.topology().VnodeOf(view.topology().SlotOf("{a}"));
+    const size_t coordinator = view.LocalPrimaryOf(vnode) == kSelf ? 3 : 1;
+    Await(SendMulti(coordinator, {{"set", "{a}", "v"}, {"set", "{b}", "v"}}));
+    for (size_t node : {1, 3, 5}) {
+      if (node != coordinator) world_->SetLinkFault(coordinator, node, {.delay_us = kWithinSiteUs});
+    }
+    Local(5, {"del", "{a}"});
     Pass(kOneSecondUs);
     EXPECT_EQ(Quorum(0, {"exists", "{a}"}), keeps_rule ? ":0\r\n" : ":1\r\n");
   }
