@@ -84,21 +84,24 @@ void NodeWatch::LookAtDigests() {
 void NodeWatch::LookAtPeers() {
   const auto view = shared_.cluster().view();
   auto before = std::exchange(health_, {});
+  std::set<std::string> dead;
   for (const KnownNode& known : shared_.known_nodes().all()) {
-    const auto index = view->topology().IndexOf(known.id);
-    if (!index.has_value() || view->PeerOfNode(*index) == kSelf) continue;
-    const Peer peer = view->PeerOfNode(*index);
-    const PeerHealth was = before[known.id];
-    PeerHealth& is = health_[known.id] = was;
+    if (known.is_dead) dead.insert(known.id);
+  }
+  // Gossip tells of a new member only with its next round.
+  for (const Peer peer : view->members()) {
+    if (peer == kSelf) continue;
+    const NodeInfo& node = view->topology().nodes()[view->NodeIndexOf(peer)];
+    const PeerHealth was = before[node.id];
+    PeerHealth& is = health_[node.id] = was;
     const auto tell = [&](LogLevel level, std::string_view what) {
-      const NodeInfo& node = view->topology().nodes()[*index];
       if (is != was)
         Log(level, "node {} at {}:{} is {}", node.id.substr(0, 8), node.host, node.peer_port, what);
     };
     if (view->responds(peer) || view->IsRelayed(peer)) {
       is = PeerHealth::kAlive;
       if (was != PeerHealth::kUnseen) tell(LogLevel::kNotice, "alive again");
-    } else if (known.is_dead) {
+    } else if (dead.contains(node.id)) {
       is = PeerHealth::kDead;
       tell(LogLevel::kWarning, "dead: no member has heard of it");
     } else if (was == PeerHealth::kAlive) {
