@@ -155,6 +155,7 @@ std::vector<Transaction::Step> Transaction::StepsBySlot(Step::What what, size_t 
     step.watched.push_back(i);
   }
   std::vector<Step> by_order;
+  by_order.reserve(by_slot.size());
   for (auto& [slot, step] : by_slot) by_order.push_back(std::move(step));
   return by_order;
 }
