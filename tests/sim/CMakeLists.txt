@@ -88,7 +88,7 @@ endif()
 kindred_test(sim_hundred "sim;check" 600 kindred_sim --seeds 100)
 # All kinds of faults and work, as each seed draws them.
 kindred_test(sim_swarm sim 1200 kindred_sim --swarm --seeds ${KINDRED_SIM_SEEDS}
-  --also 613 2296 2584 2857 3014 3736 4184 4960 5960 6733 8580 9462 9728 9929 11472 11766 13503 18919)
+  --also 598 613 2296 2584 2857 3014 3736 4184 4960 5960 6733 8580 9462 9728 9929 11472 11766 13503 18919)
 # As with single copies, where no completions are recorded.
 kindred_test(sim_without_retries sim 600 kindred_sim --leave-out RetryWrites --pipelines --seeds 50)
 kindred_test(sim_missed_settle sim 600 kindred_sim --from 91 --seeds 1 --collections --healing --moves --lost-disks

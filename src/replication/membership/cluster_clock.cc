@@ -126,7 +126,7 @@ int64_t ClusterClock::TrustedWall(std::vector<int64_t> walls, int64_t middle_ms)
 }
 
 // When nobody knows the time yet: the earliest clock's that is not far behind what was named, or
-// the latest one's if all are, as far as a majority of the clocks allows; unless somebody had to
+// what was named if all are, as far as a majority of the clocks allows; unless somebody had to
 // wait for what it has named.
 int64_t ClusterClock::FirstTime(const std::vector<int64_t>& walls, uint64_t now_ms) const {
   uint64_t named_ms = named_ms_;
@@ -140,6 +140,8 @@ int64_t ClusterClock::FirstTime(const std::vector<int64_t>& walls, uint64_t now_
   }
   // The clocks that were passed over are right if all were once set back.
   if (first_ms > std::max(std::ranges::min(walls), latest_ms + kNamedAheadMs)) first_ms = latest_ms;
+  // A majority that is far behind still prevails, in the next step.
+  if (first_ms + ahead_max_ms < latest_ms) first_ms = latest_ms;
   first_ms = MiddleNear(walls, members_, first_ms);
   return latest_ms > first_ms + named_max_ms_ ? latest_ms : first_ms;
 }

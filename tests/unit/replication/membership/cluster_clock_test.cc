@@ -386,5 +386,12 @@ TEST_F(ClusterClockTest, WhoIsDownIsWaitedForAMomentOnly) {
   EXPECT_TRUE(ClockOf(0).has_compared());
 }
 
+TEST_F(ClusterClockTest, AMinorityThatIsBehindTheStoredTimesContinuesFromThem) {
+  members_ = 5;
+  Add(-40'000, kStartMs), Add(-40'000, kStartMs);
+  Ask(0, 1);
+  EXPECT_EQ(TimeOf(0), 0);
+}
+
 }  // namespace
 }  // namespace kindred
