@@ -28,11 +28,14 @@ uint64_t CommitQueue::Push(Batch batch) {
   uint64_t sequence = ++last_sequence_;
   if (closed_) return sequence;
   queued_sequence_ = sequence;
+  const bool is_writer = !batch.is_deferrable;
+  if (is_writer) ++writers_;
+  if (is_writer && writers_ < awaited_) pushed_at_ = std::chrono::steady_clock::now();
   batches_.push_back(std::move(batch));
   waiting_bytes_ += bytes;
   bytes_ += bytes;
   if (bytes >= kLargeBytes) large_bytes_ = std::max(large_bytes_, bytes);
-  const bool awaited = batches_.size() == awaited_;
+  const bool awaited = is_writer ? writers_ == awaited_ : awaited_ == 1 && batches_.size() == 1;
   lock.unlock();
   if (awaited) pushed_.notify_all();
   return sequence;
@@ -45,14 +48,18 @@ uint64_t CommitQueue::last_sequence() const {
 
 size_t CommitQueue::waiting() const {
   std::lock_guard lock(mutex_);
-  return batches_.size();
+  return writers_;
 }
 
-void CommitQueue::Gather(size_t batches, TimePoint deadline) {
+CommitQueue::Duration CommitQueue::Gather(size_t batches, TimePoint deadline) {
   std::unique_lock lock(mutex_);
+  pushed_at_ = std::chrono::steady_clock::now();
+  if (pushed_at_ >= deadline) return {};
   awaited_ = batches;
-  pushed_.wait_until(lock, deadline, [&] { return closed_ || batches_.size() >= batches; });
+  const bool have_come =
+      pushed_.wait_until(lock, deadline, [&] { return closed_ || writers_ >= batches; });
   awaited_ = 1;
+  return have_come || writers_ == 0 ? Duration() : deadline - std::min(deadline, pushed_at_);
 }
 
 PendingCommit CommitQueue::Take(TimePoint deadline) {
@@ -64,7 +71,10 @@ PendingCommit CommitQueue::Take(TimePoint deadline) {
   } else {
     pushed_.wait_until(lock, deadline, ready);
   }
+  if (writers_ == 0 && !batches_.empty())
+    pushed_.wait_for(lock, deferral_, [&] { return closed_ || woken_ || writers_ > 0; });
   woken_ = false;
+  commit.writers = std::exchange(writers_, 0);
   commit.batches.swap(batches_);
   // Otherwise writers would move all batches, under the lock, each time that the queue doubles.
   batches_.reserve(std::min(2 * commit.batches.size(), kReservedBatchesMax));

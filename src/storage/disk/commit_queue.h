@@ -25,22 +25,27 @@ struct PendingCommit {
   std::vector<Batch> batches;
   uint64_t last_sequence = 0;
   size_t bytes = 0;
+  size_t writers = 0;  // the batches that are not deferrable
 };
 
 class CommitQueue {
  public:
   using TimePoint = std::chrono::steady_clock::time_point;
 
-  explicit CommitQueue(size_t bytes_max) : bytes_max_(bytes_max) {}
+  using Duration = std::chrono::steady_clock::duration;
+
+  // Deferrable batches wait up to `deferral` for another one.
+  explicit CommitQueue(size_t bytes_max, Duration deferral = std::chrono::milliseconds(2))
+      : bytes_max_(bytes_max), deferral_(deferral) {}
 
   // Returns the batch's sequence. After Close the batch is dropped: its sequence stays undurable.
   uint64_t Push(Batch batch);
   uint64_t last_sequence() const;
-  size_t waiting() const;  // batches that have not been taken
+  size_t waiting() const;  // batches that have not been taken, and are not deferrable
 
   // For the consumer, before Take. Waits until so many batches are queued, until `deadline`, or
-  // until the queue is closed.
-  void Gather(size_t batches, TimePoint deadline);
+  // until the queue is closed. Returns how long writers have waited after the last one came.
+  Duration Gather(size_t batches, TimePoint deadline);
   // For the consumer. Waits until there is something, until `deadline`, until the queue is closed,
   // or for a Wake; what it returns is empty in the latter three cases. Its bytes count against the
   // bound until Done.
@@ -57,13 +62,16 @@ class CommitQueue {
 
  private:
   const size_t bytes_max_;
+  const Duration deferral_;
 
   mutable std::mutex mutex_;
   std::condition_variable pushed_;  // or closed
   std::condition_variable done_;    // or closed
   // Guarded by mutex_.
   std::vector<Batch> batches_;
-  size_t awaited_ = 1;            // batches; the consumer is not woken for fewer
+  size_t writers_ = 0;            // those of them that are not deferrable
+  TimePoint pushed_at_;           // the last of these, during a gathering
+  size_t awaited_ = 1;            // writers; the consumer is not woken for fewer
   size_t waiting_bytes_ = 0;      // of batches_
   size_t bytes_ = 0;              // of batches_ and of commits that are taken and not done
   size_t large_bytes_ = 0;        // of the largest large batch since there were none

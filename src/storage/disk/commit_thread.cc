@@ -50,7 +50,7 @@ bool ChangesMeta(const PendingCommit& commit) {
 // backwards meets that first.
 std::vector<Batch::Change> LastingChanges(const PendingCommit& commit) {
   std::array<absl::flat_hash_set<std::string_view>, kColumns> replaced;
-  std::vector<Batch::Change> lasting, expiry;
+  std::vector<Batch::Change> lasting, sorted;
   size_t changes = 0;
   for (const Batch& batch : commit.batches) {
     changes += batch.size();
@@ -68,13 +68,14 @@ std::vector<Batch::Change> LastingChanges(const PendingCommit& commit) {
       auto& keys = replaced[static_cast<size_t>(change.column)];
       const bool lasts = change.what == Batch::What::kPatch ? !keys.contains(change.key)
                                                             : keys.insert(change.key).second;
-      if (lasts) (change.column == Column::kExpiry ? expiry : lasting).push_back(change);
+      if (lasts) (change.column == Column::kRecords ? lasting : sorted).push_back(change);
     }
   }
   std::ranges::reverse(lasting);
   // Each then takes nearly the same way through the skip list as the one before, which is cached.
-  std::ranges::sort(expiry, {}, &Batch::Change::key);
-  lasting.insert(lasting.end(), expiry.begin(), expiry.end());
+  std::ranges::sort(sorted, {},
+                    [](const Batch::Change& each) { return std::pair(each.column, each.key); });
+  lasting.insert(lasting.end(), sorted.begin(), sorted.end());
   return lasting;
 }
 
@@ -135,8 +136,10 @@ void CommitThread::Run() {
   rocksdb::SetPerfLevel(rocksdb::kDisable);  // or it would count each comparison of keys
   bool is_disk_usable = true;
   while (is_disk_usable && !queue_.closed()) {
-    if (gathering_.batches > 1) {
-      queue_.Gather(gathering_.batches, gathering_since_ + gathering_.longest);
+    const TimePoint now = Clock::now();
+    if (gathering_.batches > 1 && gathering_budget_.Allows(now)) {
+      const TimePoint until = gathering_since_ + gathering_.longest;
+      gathering_budget_.Spend(queue_.Gather(gathering_.batches, until), now);
     }
     is_disk_usable = CommitOnce();
     SyncIfDue();
@@ -152,7 +155,6 @@ bool CommitThread::CommitOnce() {
   if (commit.batches.empty()) return true;
   BuildBatch(commit);
   bool sync = settings_.fsync == AppendFsync::kAlways || ChangesMeta(commit);
-  const size_t batches = commit.batches.size();
   if (commit.bytes > kBatchBytesKept) commit.batches.clear();  // before RocksDB makes a third copy
   const TimePoint begun = Clock::now();
   if (!WriteBatchToDisk(sync)) return false;
@@ -160,7 +162,7 @@ bool CommitThread::CommitOnce() {
   const auto took = std::chrono::duration_cast<std::chrono::microseconds>(ended - begun);
   if (listeners_.on_written) listeners_.on_written(took, sync);
   if (sync && listeners_.on_synced) listeners_.on_synced(took);
-  gathering_ = sync ? NextGathering(batches, queue_.waiting(), took) : Gathering();
+  gathering_ = sync ? NextGathering(commit.writers, queue_.waiting(), took) : Gathering();
   gathering_since_ = begun;
   stored_keys_.OnWritten(written_keys_);
   freezes_.WaitUntilNone();  // a snapshot that is taken after this has the commit

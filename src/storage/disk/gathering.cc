@@ -10,7 +10,13 @@ constexpr size_t kBusy = 8;          // so many do not come together by chance
 constexpr size_t kManyBatches = 16;  // nobody waits for more, but
 constexpr size_t kCrowd = 32;        // where so many came and others still come: then for as many,
 constexpr size_t kMost = 64;         // and no more than this
+constexpr int kTimePerWaitInVain = 25;
+constexpr std::chrono::milliseconds kSavedTimeMax{100};
 }  // namespace
+
+void GatheringBudget::Spend(Clock::duration in_vain, Clock::time_point now) {
+  empty_until_ = std::max(empty_until_, now - kSavedTimeMax) + kTimePerWaitInVain * in_vain;
+}
 
 Gathering NextGathering(size_t batches, size_t waiting, std::chrono::microseconds took) {
   if (batches >= kBusy && waiting > 0) {

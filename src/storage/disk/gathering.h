@@ -11,7 +11,7 @@
 // or, where 32 or more shared it, as many again, up to 64. None of this lasts longer than 2 ms.
 //
 // Three nodes on two cores, 7,000 SET/s: 0.35 syncs a SET where nobody waits for the 16, 0.27 where
-// they do, and a p99 of 11 and 7 ms (2026-12-18). To wait for more than 16 at any time would cost
+// they do, and a p99 of 11 and 7 ms . To wait for more than 16 at any time would cost
 // one node with 50 connections up to two fifths of its writes, and to wait for 3 ms one with ten
 // connections a third.
 
@@ -27,6 +27,19 @@ struct Gathering {
 
 // After a sync of so many `batches` that `took` so long, and at whose end so many were `waiting`.
 Gathering NextGathering(size_t batches, size_t waiting, std::chrono::microseconds took);
+
+// Many batches can be of one writer, such as a pipeline or a transaction, and then nobody else
+// comes. So waiting in vain may take only a small share of the time. A token bucket.
+class GatheringBudget {
+ public:
+  using Clock = std::chrono::steady_clock;
+
+  bool Allows(Clock::time_point now) const { return now >= empty_until_; }
+  void Spend(Clock::duration in_vain, Clock::time_point now);
+
+ private:
+  Clock::time_point empty_until_;
+};
 
 }  // namespace kindred
 

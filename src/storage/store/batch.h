@@ -49,6 +49,8 @@ class Batch {
 
   absl::InlinedVector<CountChange, 1> counts;    // how the numbers of live keys change with it
   absl::InlinedVector<DigestChange, 1> digests;  // and the digests of slots
+  // No reply waits for it, so it may wait a moment for the sync of a later batch.
+  bool is_deferrable = false;
 
  private:
   struct Entry {

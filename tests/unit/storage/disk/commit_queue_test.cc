@@ -93,5 +93,29 @@ TEST(CommitQueue, WhatComesAfterCloseIsDroppedWithItsSequence) {
   EXPECT_TRUE(queue.WaitForClose(kNever));
 }
 
+Batch DeferrableBatch() {
+  Batch batch = BatchOf("verdict");
+  batch.is_deferrable = true;
+  return batch;
+}
+
+TEST(CommitQueue, ADeferrableBatchGoesWithTheNextWriter) {
+  CommitQueue queue(1 << 20, std::chrono::hours(1));
+  queue.Push(DeferrableBatch());
+  EXPECT_EQ(queue.waiting(), 0u);
+  std::thread writer([&] { queue.Push(BatchOf("a")); });
+  const PendingCommit commit = queue.Take(kNever);
+  writer.join();
+  EXPECT_EQ(commit.batches.size(), 2u);
+  EXPECT_EQ(commit.writers, 1u);
+}
+
+TEST(CommitQueue, ADeferrableBatchGoesAloneWhenItsTimeIsOver) {
+  CommitQueue queue(1 << 20, {});
+  std::thread writer([&] { queue.Push(DeferrableBatch()); });
+  EXPECT_EQ(queue.Take(kNever).last_sequence, 1u);
+  writer.join();
+}
+
 }  // namespace
 }  // namespace kindred

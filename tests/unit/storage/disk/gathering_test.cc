@@ -41,5 +41,21 @@ TEST(Gathering, WhereAllWereInTheGroupNoOthersAreExpected) {
   EXPECT_EQ(NextGathering(9, 0, microseconds(300)).batches, 9u);
 }
 
+TEST(GatheringBudget, BoundsTheTimeThatIsWaitedInVain) {
+  const auto gatherings_in_ten_seconds = [](microseconds in_vain) {
+    GatheringBudget budget;
+    int count = 0;
+    for (int ms = 0; ms < 10'000; ms += 2) {
+      const GatheringBudget::Clock::time_point now(std::chrono::milliseconds(60'000 + ms));
+      if (!budget.Allows(now)) continue;
+      budget.Spend(in_vain, now);
+      ++count;
+    }
+    return count;
+  };
+  EXPECT_EQ(gatherings_in_ten_seconds(microseconds(50)), 5000);
+  EXPECT_NEAR(gatherings_in_ten_seconds(microseconds(1000)), 400, 5);
+}
+
 }  // namespace
 }  // namespace kindred
