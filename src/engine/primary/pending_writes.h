@@ -34,6 +34,7 @@ class PendingWrites {
     if (free_.empty()) {
       free_.push_back(slots());
       slots_.emplace_back();
+      tags_.push_back(0);
     }
     PendingWrite& write = slots_[free_.back()].emplace(deps, vnode, std::move(entries));
     write.slot = free_.back();
@@ -42,6 +43,7 @@ class PendingWrites {
   }
   void Remove(PendingWrite& write) {
     write.Detach();
+    tags_[write.slot] = 0;
     slots_[free_.emplace_back(write.slot)].reset();
     if (empty() && slots() > kIdleSlotsMax) *this = PendingWrites();
   }
@@ -62,6 +64,14 @@ class PendingWrites {
       if (PendingWrite* write = At(slot)) visit(*write);
     }
   }
+  // Likewise for those with a tag, without touching the memory of the others.
+  void Tag(const PendingWrite& write, uint64_t tag) { tags_[write.slot] = tag; }
+  void ForTagged(uint64_t tag, const auto& visit) {
+    for (uint32_t slot = 0; slot < tags_.size(); ++slot) {
+      if (tags_[slot] == tag && slots_[slot].has_value()) visit(*slots_[slot]);
+    }
+  }
+
   bool empty() const { return free_.size() == slots_.size(); }
 
  private:
@@ -70,6 +80,7 @@ class PendingWrites {
   uint32_t slots() const { return static_cast<uint32_t>(slots_.size()); }
 
   std::deque<std::optional<PendingWrite>> slots_;
+  std::vector<uint64_t> tags_;  // by slot
   std::vector<uint32_t> free_;
 };
 

@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/hash.h"
 #include "primary/named_changes.h"
 #include "primary/primary.h"
 #include "primary/primary_work.h"
@@ -158,6 +159,7 @@ bool Primary::GivesWay(const Commands& share, const CachedRecords& entries) {
 void Primary::AwaitVerdict(PendingWrite& share, const Turn& turn) {
   const std::string& decision = share.message().decision;
   if (share.doubt_ms == 0) {
+    writes_.Tag(share, Hash64(decision));
     const bool is_known = parts_.decisions.Find(decision).has_value();
     share.doubt_ms = is_known ? turn.now_ms : turn.DeadlineMs(parts_.settings.doubt_ms);
   } else if (turn.now_ms >= share.doubt_ms) {
@@ -175,7 +177,7 @@ bool Primary::OnVerdict(const Verdict& verdict, size_t* keys_left, const Turn& t
   }
   for (Work* work : locks) End(*work);
   bool is_whole = true;
-  writes_.ForEach([&](PendingWrite& share) {
+  writes_.ForTagged(Hash64(verdict.decision), [&](PendingWrite& share) {
     if (!share.kept() || share.message().decision != verdict.decision) return;
     is_whole = *keys_left > 0;
     if (!is_whole) return;

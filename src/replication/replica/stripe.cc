@@ -83,6 +83,21 @@ bool LeavesTree(const Record& before, const Record& after) {
   });
 }
 
+// Nearly always a write replaces all that the record has, and nothing is left to merge.
+bool Replaces(const Guarded::Item& item, const Record& record) {
+  return item.kept.empty() && KnowsNoMoreThan(record, item.base);
+}
+
+Record Replacement(const Guarded::Item& item, Change change) {
+  Record next;
+  next.context = item.base;
+  next.context.Add(item.dot);
+  Version& version = next.versions.emplace_back(
+      VersionOf(item.dot, std::move(change), item.guarded, item.renamed, item.written));
+  if (version.kind == Kind::kTombstone) version.Bury();
+  return next;
+}
+
 constexpr size_t kRecordBytes = 64;  // about what the store adds, with the names of versions
 
 // So many actors who have no version any more are worth a round through all replicas.
@@ -329,7 +344,7 @@ uint64_t Stripe::LogEntry(std::span<CachedRecord* const> entries, const Undecide
   if (!patches.empty()) logged_in_parts_.Add(group);
   Batch batch;
   batch.Put(Column::kMeta, MetaKeyOfGroup(*group), EncodeGroup(*group, patches));
-  return store_.Commit(std::move(batch));
+  return kept_sequence_ = store_.Commit(std::move(batch));
 }
 
 // The key's stored record is about to change.
@@ -359,9 +374,10 @@ void Stripe::RestoreStoredGroup(Guarded group) {
 void Stripe::ShowGroup(std::span<CachedRecord* const> entries, const Guarded& group) {
   CHECK(entries.size() == group.items.size());
   Batch batch;
+  const bool is_share = batch.is_deferrable = !group.decision.empty();
   ForgetEarlier(group, &batch);
   Forget(group, &batch);
-  std::vector<Record> nexts;
+  absl::InlinedVector<Record, 1> nexts;
   for (size_t i = 0; i < entries.size(); ++i) {
     const uint64_t flushed = flushed_[DbOf(entries[i]->key())];
     nexts.push_back(DropUpTo(Applied(entries[i]->record, group.items[i]), flushed));
@@ -369,7 +385,9 @@ void Stripe::ShowGroup(std::span<CachedRecord* const> entries, const Guarded& gr
   }
   groups_sequence_ = store_.Commit(std::move(batch));
   for (size_t i = 0; i < entries.size(); ++i) {
+    const uint64_t of_base = entries[i]->sequence;
     Shown(*entries[i], std::move(nexts[i]), groups_sequence_);
+    if (is_share) entries[i]->sequence = std::max(of_base, kept_sequence_);
   }
   // None of them can go before the batch is durable.
   cache_.Trim(store_.durable(), entries.front());
@@ -680,7 +698,8 @@ SlotDigests::Item DigestItemOf(std::string_view record_key, const Record& record
 }
 
 Record Applied(const Record& record, const Guarded::Item& item) {
-  if (!item.is_marker()) return Merge(record, RecordOf(item));
+  if (!item.is_marker())
+    return Replaces(item, record) ? Replacement(item, item.change) : Merge(record, RecordOf(item));
   Record marked = record;
   // The dot covers its actor's earlier writes, which a record must not claim if it lacks them.
   const uint64_t actor = item.dot.actor;
@@ -688,19 +707,8 @@ Record Applied(const Record& record, const Guarded::Item& item) {
   return marked;
 }
 
-// Nearly always it replaces all that the record has, and nothing is left to merge.
 Record TakeApplied(const Record& record, Guarded::Item& item) {
-  Record next;
-  if (item.kept.empty() && KnowsNoMoreThan(record, item.base)) {
-    next.context = item.base;
-    next.context.Add(item.dot);
-    Version& version = next.versions.emplace_back(
-        VersionOf(item.dot, std::move(item.change), item.guarded, item.renamed, item.written));
-    if (version.kind == Kind::kTombstone) version.Bury();
-  } else {
-    next = Applied(record, item);
-  }
-  return next;
+  return Replaces(item, record) ? Replacement(item, std::move(item.change)) : Applied(record, item);
 }
 
 Record RecordOf(Guarded::Item item) {

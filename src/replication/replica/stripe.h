@@ -104,7 +104,8 @@ class Stripe {
   // The same for one that was read from the store at the start. Blocks on the disk.
   void RestoreStoredGroup(Guarded group);
   // Shows all of a decided group; it need not have been kept. What it has concluded goes, and what
-  // it was computed from if it writes all of its keys.
+  // it was computed from if it writes all of its keys. A committed share is durable through its
+  // stored copy and its decision, so its readers do not wait for this batch.
   void ShowGroup(std::span<CachedRecord* const> entries, const Guarded& group);
   void DropGroup(const Guarded& group);
   // Those of these names, which are decided without this replica: whoever is primary next learns
@@ -243,6 +244,7 @@ class Stripe {
   // for.
   UndecidedGroups logged_in_parts_;
   uint64_t groups_sequence_ = 0;
+  uint64_t kept_sequence_ = 0;                      // of the last batch that has logged a group
   std::array<uint64_t, kDatabases + 1> flushed_{};  // the own one's stays 0
   Counts counts_;
   Batch to_log_;

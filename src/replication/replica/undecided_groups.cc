@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/bytes.h"
 #include "base/check.h"
 
 namespace kindred {
@@ -40,57 +41,58 @@ bool IsConcluded(const Guarded& group, const std::vector<Dot>& concluded) {
   return std::ranges::find(concluded, NameOf(group)) != concluded.end();
 }
 
-std::span<const UndecidedGroups::Write> UndecidedGroups::WritesOf(
-    std::string_view record_key) const {
-  if (by_key_.empty()) return {};
-  const auto found = by_key_.find(record_key);
-  return found == by_key_.end() ? std::span<const Write>() : found->second;
+UndecidedGroups::SortKey UndecidedGroups::SortKeyOf(std::string_view record_key) {
+  uint64_t head = 0;
+  record_key.copy(reinterpret_cast<char*>(&head), sizeof(head));
+  return {BigEndian(head), record_key};
 }
 
 std::vector<UndecidedGroup> UndecidedGroups::Of(std::string_view record_key) const {
   std::vector<UndecidedGroup> groups;
-  for (const Write& write : WritesOf(record_key)) groups.push_back(write.group);
+  if (empty()) return groups;
+  for (auto [each, end] = writes_.equal_range(SortKeyOf(record_key)); each != end; ++each)
+    groups.push_back(each->second.group);
   return groups;
 }
 
 UndecidedGroup UndecidedGroups::Find(std::string_view record_key, const Dot& dot) const {
-  for (const Write& write : WritesOf(record_key)) {
-    if (write.item->dot == dot) return write.group;
+  if (empty()) return nullptr;
+  for (auto [each, end] = writes_.equal_range(SortKeyOf(record_key)); each != end; ++each) {
+    if (each->second.item->dot == dot) return each->second.group;
   }
   return nullptr;
 }
 
 const Guarded::Item& UndecidedGroups::WriteOf(const UndecidedGroup& group,
                                               std::string_view record_key) const {
-  const std::span<const Write> writes = WritesOf(record_key);
-  const auto found = std::ranges::find(writes, group, &Write::group);
-  CHECK(found != writes.end());
-  return *found->item;
+  auto [each, end] = writes_.equal_range(SortKeyOf(record_key));
+  while (each != end && each->second.group != group) ++each;
+  CHECK(each != end);
+  return *each->second.item;
 }
 
 std::vector<UndecidedGroup> UndecidedGroups::All() const {
   std::vector<UndecidedGroup> all;
-  for (const auto& [key, writes] : by_key_) {
-    for (const Write& write : writes) {
-      if (write.group->items.front().key == key) all.push_back(write.group);
-    }
+  for (const auto& [key, write] : writes_) {
+    if (write.item == &write.group->items.front()) all.push_back(write.group);
   }
   return all;
 }
 
 void UndecidedGroups::Add(const UndecidedGroup& group) {
   CHECK(!group->items.empty());
-  for (const Guarded::Item& item : group->items) by_key_[item.key].push_back({group, &item});
+  for (const Guarded::Item& item : group->items)
+    writes_.insert({SortKeyOf(item.key), {group, &item}});
 }
 
 void UndecidedGroups::Remove(const Guarded& group) {
   for (const Guarded::Item& item : group.items) {
-    const auto found = by_key_.find(item.key);
-    if (found == by_key_.end()) continue;
-    std::erase_if(found->second, [&](const Write& each) {
-      return each.group->items.front().dot == group.items.front().dot || each.item->dot == item.dot;
-    });
-    if (found->second.empty()) by_key_.erase(found);
+    const SortKey key = SortKeyOf(item.key);
+    for (auto each = writes_.lower_bound(key); each != writes_.end() && each->first == key;) {
+      const Write& write = each->second;
+      const bool is_its = NameOf(*write.group) == NameOf(group) || write.item->dot == item.dot;
+      each = is_its ? writes_.erase(each) : std::next(each);
+    }
   }
 }
 

@@ -16,13 +16,13 @@
 #ifndef KINDRED_REPLICA_UNDECIDED_GROUPS_H_
 #define KINDRED_REPLICA_UNDECIDED_GROUPS_H_
 
+#include <absl/container/btree_map.h>
+
 #include <cstdint>
-#include <functional>
-#include <map>
 #include <memory>
-#include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "message/record_messages.h"
@@ -52,7 +52,7 @@ bool IsConcluded(const Guarded& group, const std::vector<Dot>& concluded);
 
 class UndecidedGroups {
  public:
-  bool empty() const { return by_key_.empty(); }
+  bool empty() const { return writes_.empty(); }
 
   // The groups that write this record key, in the order in which they came.
   std::vector<UndecidedGroup> Of(std::string_view record_key) const;
@@ -69,9 +69,11 @@ class UndecidedGroups {
   // An empty `until` is the end.
   template <typename Act>
   void ForRange(const std::string& from, const std::string& until, const Act& act) const {
-    for (auto it = by_key_.lower_bound(from);
-         it != by_key_.end() && (until.empty() || it->first < until); ++it) {
-      act(it->first, Of(it->first));
+    auto each = writes_.lower_bound(SortKeyOf(from));
+    while (each != writes_.end() && (until.empty() || each->second.item->key < until)) {
+      const std::string& key = each->second.item->key;
+      act(key, Of(key));
+      each = writes_.upper_bound(each->first);
     }
   }
 
@@ -80,9 +82,13 @@ class UndecidedGroups {
     UndecidedGroup group;
     const Guarded::Item* item = nullptr;  // of that
   };
-  std::span<const Write> WritesOf(std::string_view record_key) const;
+  // A key's first bytes are a hash, and settle most comparisons without a look at its memory. The
+  // view is of the write's own key.
+  using SortKey = std::pair<uint64_t, std::string_view>;
 
-  std::map<std::string, std::vector<Write>, std::less<>> by_key_;
+  static SortKey SortKeyOf(std::string_view record_key);
+
+  absl::btree_multimap<SortKey, Write> writes_;
 };
 
 }  // namespace kindred
