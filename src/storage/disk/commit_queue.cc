@@ -51,15 +51,16 @@ size_t CommitQueue::waiting() const {
   return writers_;
 }
 
-CommitQueue::Duration CommitQueue::Gather(size_t batches, TimePoint deadline) {
+Gathered CommitQueue::Gather(size_t batches, TimePoint deadline) {
   std::unique_lock lock(mutex_);
   pushed_at_ = std::chrono::steady_clock::now();
-  if (pushed_at_ >= deadline) return {};
+  if (pushed_at_ >= deadline || writers_ >= batches) return {};
   awaited_ = batches;
   const bool have_come =
       pushed_.wait_until(lock, deadline, [&] { return closed_ || writers_ >= batches; });
   awaited_ = 1;
-  return have_come || writers_ == 0 ? Duration() : deadline - std::min(deadline, pushed_at_);
+  if (have_come || writers_ == 0) return {have_come};
+  return {.in_vain = deadline - std::min(deadline, pushed_at_)};
 }
 
 PendingCommit CommitQueue::Take(TimePoint deadline) {

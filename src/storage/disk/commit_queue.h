@@ -16,6 +16,7 @@
 #include <mutex>
 #include <vector>
 
+#include "disk/gathering.h"
 #include "store/store.h"
 
 namespace kindred {
@@ -32,7 +33,7 @@ class CommitQueue {
  public:
   using TimePoint = std::chrono::steady_clock::time_point;
 
-  using Duration = std::chrono::steady_clock::duration;
+  using Duration = Gathered::Duration;
 
   // Deferrable batches wait up to `deferral` for another one.
   explicit CommitQueue(size_t bytes_max, Duration deferral = std::chrono::milliseconds(2))
@@ -44,8 +45,8 @@ class CommitQueue {
   size_t waiting() const;  // batches that have not been taken, and are not deferrable
 
   // For the consumer, before Take. Waits until so many batches are queued, until `deadline`, or
-  // until the queue is closed. Returns how long writers have waited after the last one came.
-  Duration Gather(size_t batches, TimePoint deadline);
+  // until the queue is closed.
+  Gathered Gather(size_t batches, TimePoint deadline);
   // For the consumer. Waits until there is something, until `deadline`, until the queue is closed,
   // or for a Wake; what it returns is empty in the latter three cases. Its bytes count against the
   // bound until Done.

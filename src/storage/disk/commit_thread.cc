@@ -139,7 +139,7 @@ void CommitThread::Run() {
     const TimePoint now = Clock::now();
     if (gathering_.batches > 1 && gathering_budget_.Allows(now)) {
       const TimePoint until = gathering_since_ + gathering_.longest;
-      gathering_budget_.Spend(queue_.Gather(gathering_.batches, until), now);
+      gathering_budget_.Note(queue_.Gather(gathering_.batches, until), now);
     }
     is_disk_usable = CommitOnce();
     SyncIfDue();

@@ -12,10 +12,12 @@ constexpr size_t kCrowd = 32;        // where so many came and others still come
 constexpr size_t kMost = 64;         // and no more than this
 constexpr int kTimePerWaitInVain = 25;
 constexpr std::chrono::milliseconds kSavedTimeMax{100};
+constexpr Gathered::Duration kGainOfWait = std::chrono::microseconds(200);  // about a sync
 }  // namespace
 
-void GatheringBudget::Spend(Clock::duration in_vain, Clock::time_point now) {
-  empty_until_ = std::max(empty_until_, now - kSavedTimeMax) + kTimePerWaitInVain * in_vain;
+void GatheringBudget::Note(const Gathered& gathered, Clock::time_point now) {
+  const Clock::duration lost = gathered.have_come ? -kGainOfWait : gathered.in_vain;
+  empty_until_ = std::max(empty_until_, now - kSavedTimeMax) + kTimePerWaitInVain * lost;
 }
 
 Gathering NextGathering(size_t batches, size_t waiting, std::chrono::microseconds took) {

@@ -28,14 +28,22 @@ struct Gathering {
 // After a sync of so many `batches` that `took` so long, and at whose end so many were `waiting`.
 Gathering NextGathering(size_t batches, size_t waiting, std::chrono::microseconds took);
 
+struct Gathered {
+  using Duration = std::chrono::steady_clock::duration;
+
+  bool have_come = false;  // those that it has waited for
+  Duration in_vain = {};   // how long writers have waited after the last one came
+};
+
 // Many batches can be of one writer, such as a pipeline or a transaction, and then nobody else
-// comes. So waiting in vain may take only a small share of the time. A token bucket.
+// comes. So waiting in vain may take only a small share of the time, and a little more for each
+// wait that has paid. A token bucket.
 class GatheringBudget {
  public:
   using Clock = std::chrono::steady_clock;
 
   bool Allows(Clock::time_point now) const { return now >= empty_until_; }
-  void Spend(Clock::duration in_vain, Clock::time_point now);
+  void Note(const Gathered& gathered, Clock::time_point now);
 
  private:
   Clock::time_point empty_until_;

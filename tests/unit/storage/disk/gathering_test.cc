@@ -42,19 +42,20 @@ TEST(Gathering, WhereAllWereInTheGroupNoOthersAreExpected) {
 }
 
 TEST(GatheringBudget, BoundsTheTimeThatIsWaitedInVain) {
-  const auto gatherings_in_ten_seconds = [](microseconds in_vain) {
+  const auto gatherings_in_ten_seconds = [](microseconds in_vain, int every = 1) {
     GatheringBudget budget;
     int count = 0;
     for (int ms = 0; ms < 10'000; ms += 2) {
       const GatheringBudget::Clock::time_point now(std::chrono::milliseconds(60'000 + ms));
       if (!budget.Allows(now)) continue;
-      budget.Spend(in_vain, now);
+      budget.Note(count % every == 0 ? Gathered{false, in_vain} : Gathered{true}, now);
       ++count;
     }
     return count;
   };
   EXPECT_EQ(gatherings_in_ten_seconds(microseconds(50)), 5000);
   EXPECT_NEAR(gatherings_in_ten_seconds(microseconds(1000)), 400, 5);
+EXPECT_EQ(gatherings_in_ten_seconds(microseconds(1000), 5), 5000) << "the others have paid";
 }
 
 }  // namespace
