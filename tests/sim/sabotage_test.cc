@@ -45,11 +45,11 @@ TEST_P(Sabotage, IsCaught) {
 // GuardInOrder has its story in frame_receiver_test.cc, and RefuseAlone and UnchangedUnderLease in
 // golden/frame_test.cc.
 // The rules for members that are down have theirs in outage_test.cc.
-// CheckReads needs write skew, which batch_test.cc has.
-// LocalAcks has its story in sites_test.cc, HeedPolls in settler_test.cc, and StandInActors in
-// stand_in_edits_test.cc. The rules of retries have theirs in golden/retry_test.cc. ForgetShares,
-// QueueLarge and GiveWay have theirs in golden/transaction_test.cc, and AwaitShareReplicas in
-// decisions_test.cc.
+// CheckReads needs write skew, which batch_test.cc has. ConfirmOwners has its story in
+// reaper_test.cc. LocalAcks has its story in sites_test.cc, HeedPolls in settler_test.cc, and
+// StandInActors in stand_in_edits_test.cc. The rules of retries have theirs in
+// golden/retry_test.cc. ForgetShares, QueueLarge and GiveWay have theirs in
+// golden/transaction_test.cc, and AwaitShareReplicas in decisions_test.cc.
 INSTANTIATE_TEST_SUITE_P(
     Rules, Sabotage,
     testing::Values(
@@ -82,12 +82,12 @@ INSTANTIATE_TEST_SUITE_P(
         Variant{"KeepRequestId", true, 4000}, Variant{"RestoreDeltas", false, 2000},
         Variant{"CheckPages", false, 2000}, Variant{"RootWithPages", false, 2000},
         Variant{"VoidMissedPages", false, 2000}, Variant{"FlushTrees", true, 2000},
-        Variant{"ConfirmOwners", false, 2000}, Variant{"HeedAnchors", false, 2000},
-        Variant{"WatchSources", false, 2000}, Variant{"PruneSources", false, 2000},
-        Variant{"MergeEdits", false, 2000}, Variant{"LocalBase", false, 500},
-        Variant{"LocalReads", false, 500}, Variant{"LocalPlainOnly", false, 500},
-        Variant{"StreamMerges", false, 500}, Variant{"VoteByShare", false, 2000},
-        Variant{"PrepareAll", false, 2000}, Variant{"ReadUnlessBlind", false, 500}),
+        Variant{"HeedAnchors", false, 2000}, Variant{"WatchSources", false, 2000},
+        Variant{"PruneSources", false, 2000}, Variant{"MergeEdits", false, 2000},
+        Variant{"LocalBase", false, 500}, Variant{"LocalReads", false, 500},
+        Variant{"LocalPlainOnly", false, 500}, Variant{"StreamMerges", false, 500},
+        Variant{"VoteByShare", false, 2000}, Variant{"PrepareAll", false, 2000},
+        Variant{"ReadUnlessBlind", false, 500}),
     [](const auto& variant) { return variant.param.rule; });
 
 }  // namespace

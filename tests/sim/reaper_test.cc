@@ -1,0 +1,53 @@
+// Repair can bring a replica the pages of a collection before its root. They look like garbage
+// there (maintenance/reaper.h).
+#include <gtest/gtest.h>
+
+#include <string>
+#include <vector>
+
+#include "request/locate.h"
+#include "tests/sim/world.h"
+
+namespace kindred {
+namespace {
+
+bool SurvivesAPrimaryWithoutItsRoot(const Rules& rules) {
+  WorldOptions options;
+  options.rules = rules;
+  options.calm = options.collections = true;
+  options.nodes = 5;
+  World world(1, options);
+  const auto ask_later = [&](std::vector<std::string> args) {
+    world.RunUntil(world.now_us() + 2'000'000);
+    std::string reply;
+    world.Command(0, std::move(args), {}, 1000,
+                  [&reply](const std::string& text) { reply = text; });
+    while (reply.empty()) world.RunUntil(world.now_us() + 10'000);
+    return reply;
+  };
+  std::vector<std::string> push = {"rpush", "list"};
+  push.resize(42, std::string(60, 'x'));
+  EXPECT_EQ(ask_later(push), ":40\r\n");
+  const std::string elements = ask_later({"lrange", "list", "0", "-1"});
+
+  std::string root;
+  const uint32_t vnode = LocateKey(world.node(0).node().view().topology(), "list", 0, &root);
+  size_t primary = 0;
+  while (world.node(primary).node().view().PrimaryOf(vnode) != kSelf) ++primary;
+  world.CrashNode(primary);
+  Batch batch;
+  batch.Delete(Column::kRecords, root);
+  world.node(primary).store().Commit(std::move(batch));
+  world.node(primary).store().Sync();
+  world.StartNode(primary);
+  return ask_later({"lrange", "list", "0", "-1"}) == elements;
+}
+
+TEST(Reaping, SparesATreeThatAMajorityNames) { EXPECT_TRUE(SurvivesAPrimaryWithoutItsRoot({})); }
+
+TEST(Reaping, ByTheOwnCopyAloneDestroysIt) {
+  EXPECT_FALSE(SurvivesAPrimaryWithoutItsRoot({.confirm_owners = false}));
+}
+
+}  // namespace
+}  // namespace kindred
