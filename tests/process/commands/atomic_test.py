@@ -144,7 +144,6 @@ def test_memory_stays_level_for_ten_minutes_with_a_node_down(directory):
         while time.monotonic() < until:
             count += 1
             assert client(*mset(random.sample(range(10_000), 10), f"{count:0100}")) == "OK"
-            time.sleep(0.002)
         mib.append(sum(int(info(cluster[i], "memory")["used_memory_rss"]) for i in (0, 1)) >> 20)
     print(f"{count} MSETs; MiB of both nodes, every 10 s: {mib}")
     assert max(mib[45:]) < 1.15 * max(mib[:30]), mib
