@@ -308,6 +308,7 @@ void Loop::EndTurn() {
     if (gate_.WaitsFor() == 0 || gate_.WaitsFor() > deps_.store.durable()) break;
   }
   if (draining_) NoteDrained();
+  deps_.store.RenewReadBudget();
   now_ms_ = 0;
 }
 

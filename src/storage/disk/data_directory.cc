@@ -233,7 +233,7 @@ absl::Status CheckSpace(const std::string& dir, const RocksSettings& settings) {
 absl::StatusOr<OpenDatabase> OpenToWrite(const std::string& dir, const RocksSettings& settings,
                                          OpenDatabase database) {
   rocksdb::DBOptions options = MakeDbOptions(settings);
-  options.listeners.push_back(database.errors);
+  options.listeners = {database.errors, database.compression};
   rocksdb::DB* opened = nullptr;
   const rocksdb::Status opening = rocksdb::DB::Open(
       options, dir, MakeColumnFamilies(settings, database.pace), &database.handles, &opened);

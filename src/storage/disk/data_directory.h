@@ -20,6 +20,7 @@
 
 #include "absl/status/statusor.h"
 #include "rocks/background_pace.h"
+#include "rocks/compression_choice.h"
 #include "rocks/error_watch.h"
 #include "rocks/rocks_options.h"
 #include "wal/log_check.h"
@@ -38,7 +39,8 @@ struct OpenDatabase {
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
   std::shared_ptr<BackgroundPace> pace;  // watches `db`, and is told before it is closed
   std::shared_ptr<ErrorWatch> errors;    // of `db`
-  rocksdb::FileLock* lock = nullptr;     // RocksDB itself takes none for what it only reads
+  std::shared_ptr<CompressionChoice> compression = std::make_shared<CompressionChoice>();
+  rocksdb::FileLock* lock = nullptr;  // RocksDB itself takes none for what it only reads
 };
 
 // What opening the directory's database may write, as what its logs hold goes to tables first; and

@@ -29,6 +29,7 @@ absl::Status Database::OpenNow() {
   if (!opened.ok()) return opened.status();
   open_ = *std::move(opened);
   shape_ = LevelShape::For(0, settings_.memtable_bytes);
+  is_dense_ = true;
   return absl::OkStatus();
 }
 
@@ -43,6 +44,13 @@ void Database::FitLevels() {
   if (shape == shape_ || !open_.db->SetOptions(records, shape.AsOptions()).ok()) return;
   shape_ = shape;
   open_.pace->set_memtable_bytes(shape.memtable_bytes);
+}
+
+void Database::FitCompression() {
+  const bool dense = open_.compression->prefers_dense();
+  if (dense != is_dense_ &&
+      open_.db->SetOptions(HandleOf(Column::kRecords), LastLevelCompression(dense)).ok())
+    is_dense_ = dense;
 }
 
 bool Database::TakeSnapshot(uint64_t name) {
@@ -75,7 +83,10 @@ rocksdb::Status Database::Write(const rocksdb::WriteOptions& options, rocksdb::W
   status = open_.db->Write(options, batch);
   open_.errors->Note(status);
   unfitted_bytes_ += batch->GetDataSize();
-  if (status.ok() && unfitted_bytes_ >= kFitEveryBytes) FitLevels();
+  if (status.ok() && unfitted_bytes_ >= kFitEveryBytes) {
+    FitLevels();
+    FitCompression();
+  }
   return status;
 }
 

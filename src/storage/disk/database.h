@@ -86,6 +86,7 @@ class Database {
 
   absl::Status OpenNow();
   void FitLevels();
+  void FitCompression();
 
   const std::string dir_;
   const RocksSettings settings_;
@@ -99,7 +100,8 @@ class Database {
   std::map<uint64_t, std::shared_ptr<rocksdb::ManagedSnapshot>> snapshots_;
   // Owned by the writing thread.
   LevelShape shape_;             // of the records
-  uint64_t unfitted_bytes_ = 0;  // written since that was looked at
+  bool is_dense_ = true;         // their last level's compression
+  uint64_t unfitted_bytes_ = 0;  // written since those were looked at
 };
 
 }  // namespace kindred

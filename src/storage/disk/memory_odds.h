@@ -1,5 +1,5 @@
 // Whether to look for a record in memory before the disk is asked. Where data is much larger than
-// the cache that is mostly in vain, and costs a loop as much as the rest of the command.
+// memory that is mostly in vain, and costs a loop as much as the rest of the command.
 //
 // Threads: any. Two that meet lose a note, which does no harm.
 #ifndef KINDRED_DISK_MEMORY_ODDS_H_

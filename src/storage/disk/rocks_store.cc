@@ -18,6 +18,7 @@
 #include "disk/page_reader.h"
 #include "disk/reserve.h"
 #include "disk/rocks_snapshot.h"
+#include "rocks/page_cache_reads.h"
 #include "store/patch.h"
 #include "system/log.h"
 #include "system/worker_pool.h"
@@ -36,6 +37,12 @@ constexpr int64_t kTellEveryMs = 60'000;
 // A caller that asks for small records together waits for no more than this of others.
 constexpr uint64_t kLoadedTogetherBytes = 256u << 10;
 
+// What an event loop reads from the page cache in one iteration: about 10 ms of lookups. Workers
+// load the rest. A read counts as a block at least, however well that was compressed.
+constexpr size_t kReadBudgetBytes = 4u << 20;
+constexpr size_t kReadCostMin = 4096;
+thread_local size_t read_budget_bytes = 0;
+
 rocksdb::Slice SliceOf(std::string_view bytes) { return {bytes.data(), bytes.size()}; }
 
 int64_t SteadyMs() {
@@ -49,13 +56,13 @@ Found FoundOf(const rocksdb::Status& status) {
   return status.IsNotFound() ? Found::kMissing : Found::kNotInMemory;
 }
 
-// A value that has no patches, and needs no I/O. DB::Get will not do: RocksDB 7.8 runs into an
+// A value that has no patches. DB::Get will not do: RocksDB 7.8 runs into an
 // assertion where it has patches in memory, and not the blob that they are for. Here it leaves out
 // such a blob, and says that the answer is incomplete if there is more than one piece.
-rocksdb::Status GetFromMemory(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle,
-                              std::string_view key, std::string* value) {
+rocksdb::Status GetUnpatched(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle,
+                             rocksdb::ReadTier tier, std::string_view key, std::string* value) {
   rocksdb::ReadOptions options;
-  options.read_tier = rocksdb::kBlockCacheTier;
+  options.read_tier = tier;
   rocksdb::GetMergeOperandsOptions one;
   one.expected_max_number_of_operands = 1;
   rocksdb::PinnableSlice piece;
@@ -66,6 +73,16 @@ rocksdb::Status GetFromMemory(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* hand
   if (pieces != 1 || MayBePatch(piece.ToStringView())) return rocksdb::Status::Incomplete();
   value->assign(piece.ToStringView());
   return status;
+}
+
+rocksdb::Status GetFromPageCache(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle,
+                                 std::string_view key, std::string* value) {
+  PageCacheOnly scope;
+  const rocksdb::Status status = GetUnpatched(db, handle, rocksdb::kReadAllTier, key, value);
+  if (scope.bytes() != 0)
+    read_budget_bytes -=
+        std::min(read_budget_bytes, std::max({scope.bytes(), value->size(), kReadCostMin}));
+  return scope.is_refused() ? rocksdb::Status::Incomplete() : status;
 }
 
 rocksdb::Status CheckEntry(const RocksSettings& settings, Column column, std::string_view key,
@@ -150,11 +167,15 @@ void RocksStore::Close() {
   database_->Close();
 }
 
+void RocksStore::RenewReadBudget() { read_budget_bytes = kReadBudgetBytes; }
+
 Found RocksStore::Get(Column column, std::string_view key, std::string* value) {
   lookups_.fetch_add(1, std::memory_order_relaxed);
   const bool is_record = column == Column::kRecords;
   if (is_record && !stored_keys_.MayHave(key)) return Found::kMissing;
-  if (!odds_.IsWorthALook()) {
+  const bool reads_files = read_budget_bytes != 0 && PageCacheOnly::IsAdvisable();
+  MemoryOdds& odds = reads_files ? page_cache_odds_ : block_cache_odds_;
+  if (!odds.IsWorthALook()) {
     loads_.fetch_add(1, std::memory_order_relaxed);
     return Found::kNotInMemory;
   }
@@ -162,10 +183,11 @@ Found RocksStore::Get(Column column, std::string_view key, std::string* value) {
       database_->Read(column, [&](rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle) {
         // In RocksDB 9.10, GetMergeOperands on a read-only database fails an assertion.
         if (database_->is_read_only()) return rocksdb::Status::Incomplete();
-        return GetFromMemory(db, handle, key, value);
+        return reads_files ? GetFromPageCache(db, handle, key, value)
+                           : GetUnpatched(db, handle, rocksdb::kBlockCacheTier, key, value);
       });
   const Found found = FoundOf(status);
-  odds_.Note(found != Found::kNotInMemory);
+  odds.Note(found != Found::kNotInMemory);
   if (is_record && found == Found::kMissing) stored_keys_.NoteMisses(1);
   if (found == Found::kFound) found_.fetch_add(1, std::memory_order_relaxed);
   if (found == Found::kNotInMemory) loads_.fetch_add(1, std::memory_order_relaxed);
@@ -192,8 +214,20 @@ std::vector<Found> RocksStore::TryLoad(std::span<const std::string> keys,
   values->assign(keys.size(), {});
   const auto look_up = [&](rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle) {
     uint64_t bytes = 0;
-    for (size_t i = 0; i < keys.size() && bytes <= kLoadedTogetherBytes; ++i) {
-      found[i] = FoundOf(ReadValid(db, handle, {}, Column::kRecords, keys[i], &(*values)[i]));
+    const auto read = [&](size_t i) {
+      return FoundOf(ReadValid(db, handle, {}, Column::kRecords, keys[i], &(*values)[i]));
+    };
+    // The first pass starts the device on the blocks of the later keys. The first key is always
+    // loaded.
+    const bool starts_reads = PageCacheOnly::IsSupported();
+    for (size_t i = 1; starts_reads && i < keys.size() && bytes <= kLoadedTogetherBytes; ++i) {
+      PageCacheOnly scope(PageCacheOnly::OnMiss::kStartReading);
+      if (const Found at_once = read(i); !scope.is_refused()) found[i] = at_once;
+      if (found[i] == Found::kFound) bytes += (*values)[i].size();
+    }
+    for (size_t i = 0; i < keys.size() && (i == 0 || bytes <= kLoadedTogetherBytes); ++i) {
+      if (found[i] != Found::kNotInMemory) continue;
+      found[i] = read(i);
       bytes += (*values)[i].size();
     }
     return rocksdb::Status::OK();

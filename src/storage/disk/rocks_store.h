@@ -56,9 +56,10 @@ class RocksStore : public Store {
   uint64_t Commit(Batch batch) override { return commit_thread_->Commit(std::move(batch)); }
   uint64_t durable() const override { return commit_thread_->durable(); }
   Found Get(Column column, std::string_view key, std::string* value) override;
+  void RenewReadBudget() override;
   Found Load(Column column, std::string_view key, std::string* value) override;
   // Several records. Some may be left out, as kNotInMemory, where others are large or they cannot
-  // be read now: Load has them in time. Blocks.
+  // be read now: Load has them in time. Blocks, while the device reads their blocks in parallel.
   std::vector<Found> TryLoad(std::span<const std::string> keys, std::vector<std::string>* values);
   std::vector<std::string> LoadAll(Column column, std::span<const std::string_view> keys) override;
   Page Scan(const ScanRequest& request) override;
@@ -128,7 +129,7 @@ class RocksStore : public Store {
   const std::vector<DigestChange> digests_at_open_;
   std::unique_ptr<CommitThread> commit_thread_;
   std::atomic<bool> started_{false};
-  MemoryOdds odds_;
+  MemoryOdds block_cache_odds_, page_cache_odds_;
   std::atomic<uint64_t> lookups_{0};
   std::atomic<uint64_t> loads_{0};
   std::atomic<uint64_t> found_{0};

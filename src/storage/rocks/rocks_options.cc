@@ -8,9 +8,12 @@
 #include <algorithm>
 #include <memory>
 
+#include "rocks/compression_choice.h"
 #include "rocks/index_deletions.h"
 #include "rocks/level_shape.h"
+#include "rocks/page_cache_reads.h"
 #include "rocks/patch_merger.h"
+#include "rocks/record_tables.h"
 #include "rocks/ring_memtable.h"
 #include "rocks/rocks_log.h"
 #include "rocks/table_filters.h"
@@ -36,8 +39,7 @@ rocksdb::CompressionType DenseCompression() {
   return Supports(rocksdb::kZSTD) ? rocksdb::kZSTD : FastCompression();
 }
 
-std::shared_ptr<rocksdb::TableFactory> MakeTableFactory(
-    const std::shared_ptr<rocksdb::Cache>& cache) {
+rocksdb::BlockBasedTableOptions MakeTableOptions(const std::shared_ptr<rocksdb::Cache>& cache) {
   rocksdb::BlockBasedTableOptions table;
   table.block_cache = cache;
   table.filter_policy = MakeTableFilters();
@@ -53,7 +55,7 @@ std::shared_ptr<rocksdb::TableFactory> MakeTableFactory(
   table.pin_top_level_index_and_filter = true;
   table.data_block_index_type = rocksdb::BlockBasedTableOptions::kDataBlockBinaryAndHash;
   table.format_version = 5;  // the newest that RocksDB 7.8 reads
-  return std::shared_ptr<rocksdb::TableFactory>(rocksdb::NewBlockBasedTableFactory(table));
+  return table;
 }
 
 rocksdb::ColumnFamilyOptions MakeColumnOptions(const std::shared_ptr<rocksdb::Cache>& cache,
@@ -61,7 +63,7 @@ rocksdb::ColumnFamilyOptions MakeColumnOptions(const std::shared_ptr<rocksdb::Ca
   rocksdb::ColumnFamilyOptions options;
   options.compaction_filter_factory = pace;
   options.memtable_factory = NewSkipListMemtableFactory();
-  options.table_factory = MakeTableFactory(cache);
+  options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(MakeTableOptions(cache)));
   options.compaction_style = rocksdb::kCompactionStyleLevel;
   options.level_compaction_dynamic_level_bytes = true;
   options.compression = FastCompression();
@@ -79,10 +81,12 @@ rocksdb::ColumnFamilyOptions MakeRecordsOptions(const RocksSettings& settings,
                                                 const std::shared_ptr<BackgroundPace>& pace) {
   rocksdb::ColumnFamilyOptions options = MakeColumnOptions(cache, pace);
   options.memtable_factory = NewRingMemtableFactory();
+  options.table_factory = NewRecordTables(MakeTableOptions(cache));
   options.merge_operator = NewPatchMerger();
   SetMemtableBytes(settings.memtable_bytes, &options);
   // Writes go on while one table is flushed and another waits for it.
   options.max_write_buffer_number = 4;
+  options.sample_for_compression = CompressionChoice::kBlocksPerSample;
   options.enable_blob_files = true;
   options.min_blob_size = settings.blob_bytes_min;
   options.blob_compression_type = FastCompression();
@@ -100,6 +104,15 @@ void TuneForSearch(rocksdb::ColumnFamilyOptions* options) {
   options->memtable_prefix_bloom_size_ratio = 0.02;
 }
 
+rocksdb::Env* EnvFor(AppendFsync fsync) {
+  const auto make = [](rocksdb::Env* logs) {
+    return rocksdb::NewCompositeEnv(WithPageCacheReads(logs->GetFileSystem()));
+  };
+  static const std::unique_ptr<rocksdb::Env> ahead = make(LogAheadEnv()),
+                                             plain = make(PlainLogEnv());
+  return (fsync == AppendFsync::kAlways ? ahead : plain).get();
+}
+
 // The write-ahead log. A node has told others about a group as soon as its sync has returned, so
 // two things must hold after a power loss: the group is read back, and the torn remains of a later
 // write do not keep the node from starting.
@@ -115,7 +128,7 @@ void TuneForSearch(rocksdb::ColumnFamilyOptions* options) {
 void SetUpLog(const RocksSettings& settings, rocksdb::DBOptions* options) {
   options->wal_recovery_mode = rocksdb::WALRecoveryMode::kPointInTimeRecovery;
   options->recycle_log_file_num = 0;
-  options->env = settings.fsync == AppendFsync::kAlways ? LogAheadEnv() : PlainLogEnv();
+  options->env = EnvFor(settings.fsync);
   options->wal_bytes_per_sync = 0;
   options->use_fsync = false;
   // A group is in the operating system's hands when its write returns, also where it is not
@@ -134,6 +147,12 @@ void SetMemtableBytes(size_t bytes, rocksdb::ColumnFamilyOptions* options) {
   options->max_bytes_for_level_multiplier = shape.level_factor;
   options->target_file_size_base = shape.file_bytes;
   options->target_file_size_multiplier = shape.file_factor;
+}
+
+std::unordered_map<std::string, std::string> LastLevelCompression(bool dense) {
+  // "Disabled" means the same as in the other levels.
+  return {{"bottommost_compression",
+           dense && Supports(rocksdb::kZSTD) ? "kZSTD" : "kDisableCompressionOption"}};
 }
 
 rocksdb::DBOptions MakeDbOptions(const RocksSettings& settings) {
@@ -174,6 +193,8 @@ std::vector<rocksdb::ColumnFamilyDescriptor> MakeColumnFamilies(
                                                : MakeColumnOptions(cache, pace));
   }
   TuneForSearch(&families[static_cast<size_t>(Column::kSearch)].options);
+  // The prepared shares of transactions fill its memtables quickly.
+  families[static_cast<size_t>(Column::kMeta)].options.max_write_buffer_number = 4;
   return families;
 }
 

@@ -25,6 +25,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <vector>
 
 #include "rocks/background_pace.h"
@@ -69,6 +70,9 @@ rocksdb::DBOptions MakeDbOptions(const RocksSettings& settings);
 
 // And of the levels, which have to fit: as for a column without data (rocks/level_shape.h).
 void SetMemtableBytes(size_t bytes, rocksdb::ColumnFamilyOptions* options);
+
+// As rocksdb::DB::SetOptions takes it (rocks/compression_choice.h).
+std::unordered_map<std::string, std::string> LastLevelCompression(bool dense);
 
 // One per column. Their background work keeps to `pace`.
 std::vector<rocksdb::ColumnFamilyDescriptor> MakeColumnFamilies(

@@ -82,11 +82,15 @@ class Store {
   // All batches with a sequence up to this are applied and (under appendfsync always) synced.
   virtual uint64_t durable() const = 0;
 
-  // Looks without I/O. May miss batches that are queued but not durable yet: whoever queued them
-  // keeps their values until then.
+  // Looks without waiting for the disk. May miss batches that are queued but not durable yet:
+  // whoever queued them keeps their values until then.
   virtual Found Get(Column column, std::string_view key, std::string* value) = 0;
 
-  // The same with I/O: for worker threads. kFound or kMissing.
+  // An event loop calls it once in each iteration. Until the next call, Get may read a few
+  // milliseconds' worth from the kernel's page cache on this thread.
+  virtual void RenewReadBudget() {}
+
+  // Get with I/O: for worker threads. kFound or kMissing.
   virtual Found Load(Column column, std::string_view key, std::string* value) = 0;
 
   // Several at once, in their order; an empty value is none.

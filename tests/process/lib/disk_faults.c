@@ -6,6 +6,9 @@
  * The next TIMES calls of CALL (-1: all) on a file whose path has PART return ERRNO. A write that
  * fails so has written half of its bytes first, as a disk that fills up may do; a sync that fails
  * so loses all that was written to the file since the last one, as Linux does not keep such pages.
+ *
+ * The CALL `nowait` is a read with RWF_NOWAIT. With `hang`, the page cache has nothing of these
+ * files, and a read that may wait does so until the fault ends. It says so on standard error.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -17,6 +20,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/syscall.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
@@ -104,10 +108,28 @@ ssize_t pwrite(int file, const void* bytes, size_t size, off_t offset) {
   return syscall(SYS_pwrite64, file, bytes, size, offset);
 }
 
+static void hang_at(int file) {
+  if (fault_at("hang", file) != 0) fputs("a read hangs\n", stderr);
+  while (fault_at("hang", file) != 0) usleep(10000);
+}
+
+ssize_t preadv2(int file, const struct iovec* parts, int count, off_t offset, int flags) {
+  if ((flags & RWF_NOWAIT) == 0) hang_at(file);
+  FAIL_IF(fault_at("hang", file));
+  FAIL_IF(fault_at("nowait", file));
+  FAIL_IF(fault_at("read", file));
+  return syscall(SYS_preadv2, file, parts, count, offset, 0, flags);
+}
+
 ssize_t pread(int file, void* bytes, size_t size, off_t offset) {
+  hang_at(file);
   FAIL_IF(fault_at("read", file));
   return syscall(SYS_pread64, file, bytes, size, offset);
 }
+
+/* Kindred's own code calls them by these names. */
+ssize_t pread64(int, void*, size_t, off_t) __attribute__((alias("pread")));
+ssize_t preadv64v2(int, const struct iovec*, int, off_t, int) __attribute__((alias("preadv2")));
 
 int posix_fallocate(int file, off_t offset, off_t size) {
   const int error = fault_at("write", file);

@@ -1,0 +1,195 @@
+#include "rocks/page_cache_reads.h"
+
+#include <fcntl.h>
+#include <sys/uio.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <atomic>
+#include <cerrno>
+#include <chrono>
+#include <optional>
+#include <string>
+#include <system_error>
+#include <utility>
+
+#include "base/check.h"
+
+namespace kindred {
+
+namespace {
+
+using rocksdb::IODebugContext;
+using rocksdb::IOOptions;
+using rocksdb::IOStatus;
+using PauseClock = std::chrono::steady_clock;
+
+// RocksDB does not say when it has finished opening a file. That takes at most so many reads,
+// with short gaps between them.
+constexpr int kReadsOfOpening = 12;
+constexpr std::chrono::milliseconds kPauseForOpening(3);
+// A loop spends at most a twentieth of its time in refusals that take longer than this.
+constexpr std::chrono::milliseconds kSlowRefusal(2);
+constexpr int kPauseOfSlowRefusal = 20;
+constexpr std::chrono::seconds kPauseMax(10);
+
+thread_local PageCacheOnly* page_cache_scope = nullptr;
+std::atomic<bool> has_nowait{true};
+std::atomic<int> opening_steps{0};
+std::atomic<PauseClock::time_point> paused_until{};
+
+void PauseFor(PauseClock::duration time) {
+  const auto until = PauseClock::now() + std::min<PauseClock::duration>(time, kPauseMax);
+  for (auto seen = paused_until.load(); seen < until;) {
+    if (paused_until.compare_exchange_weak(seen, until)) return;
+  }
+}
+
+// Lasts for one system call of a thread that opens a file.
+struct OpeningStep {
+  OpeningStep() { ++opening_steps; }
+  ~OpeningStep() {
+    PauseFor(kPauseForOpening);
+    --opening_steps;
+  }
+};
+
+IOStatus StatusOfErrno(const char* action, const std::string& path) {
+  const int error = errno;
+  const std::string what = action + path, why = std::generic_category().message(error);
+  return error == ENOENT ? IOStatus::PathNotFound(what, why) : IOStatus::IOError(what, why);
+}
+
+}  // namespace
+
+// RocksDB's own class hides its descriptor, and a second one would halve the files that can be
+// open.
+class PageCacheFile : public rocksdb::FSRandomAccessFile {
+ public:
+  PageCacheFile(std::string path, int descriptor)
+      : path_(std::move(path)), descriptor_(descriptor) {}
+  ~PageCacheFile() override { close(descriptor_); }
+
+  IOStatus Read(uint64_t offset, size_t bytes, const IOOptions&, rocksdb::Slice* result,
+                char* scratch, IODebugContext*) const override {
+    *result = {scratch, 0};
+    PageCacheOnly* const scope = page_cache_scope;
+    if (scope == nullptr) return ReadAndWait(offset, bytes, result, scratch);
+    scope->is_refused_ = scope->is_refused_ || bytes > PageCacheOnly::kReadBytesMax ||
+                         !TryRead(static_cast<off_t>(offset), {scratch, bytes}, *scope);
+    if (scope->is_refused_) return IOStatus::IOError();
+    *result = {scratch, bytes};
+    return IOStatus::OK();
+  }
+
+  IOStatus Prefetch(uint64_t offset, size_t bytes, const IOOptions&, IODebugContext*) override {
+    std::optional<OpeningStep> step;
+    if (opening_reads_ > 0) step.emplace();
+    Advise(static_cast<off_t>(offset), bytes, POSIX_FADV_WILLNEED);
+    return IOStatus::OK();
+  }
+
+  void Hint(AccessPattern pattern) override {
+    if (pattern == kNormal) Advise(0, 0, POSIX_FADV_NORMAL);
+    if (pattern == kRandom) Advise(0, 0, POSIX_FADV_RANDOM);
+    if (pattern == kSequential) Advise(0, 0, POSIX_FADV_SEQUENTIAL);
+  }
+
+ private:
+  void Advise(off_t offset, size_t bytes, int advice) const {
+    posix_fadvise(descriptor_, offset, static_cast<off_t>(bytes), advice);
+  }
+
+  // Errors and the end of the file are left to a read that waits.
+  bool TryRead(off_t offset, iovec into, PageCacheOnly& scope) const {
+    if (opening_reads_ > 0) opening_reads_ = 0;  // a lookup has found it open
+    scope.bytes_ += into.iov_len;
+    const auto begun = PauseClock::now();
+    const ssize_t got = preadv2(descriptor_, &into, 1, offset, RWF_NOWAIT);
+    if (got == static_cast<ssize_t>(into.iov_len)) return true;
+    if (got < 0 && (errno == EOPNOTSUPP || errno == ENOSYS || errno == EINVAL || errno == EPERM))
+      has_nowait = false;
+    if (scope.on_miss_ == PageCacheOnly::OnMiss::kStartReading) {
+      Advise(offset, into.iov_len, POSIX_FADV_WILLNEED);
+    } else if (const auto took = PauseClock::now() - begun; took > kSlowRefusal) {
+      PauseFor(kPauseOfSlowRefusal * took);
+    }
+    return false;
+  }
+
+  IOStatus ReadAndWait(uint64_t offset, size_t bytes, rocksdb::Slice* result, char* scratch) const {
+    std::optional<OpeningStep> step;
+    if (opening_reads_ > 0 && opening_reads_-- > 0) step.emplace();
+    size_t done = 0;
+    while (done < bytes) {
+      const ssize_t got =
+          pread(descriptor_, scratch + done, bytes - done, static_cast<off_t>(offset + done));
+      if (got == 0) break;
+      if (got < 0 && errno != EINTR) return StatusOfErrno("cannot read ", path_);
+      if (got > 0) done += static_cast<size_t>(got);
+    }
+    *result = {scratch, done};
+    return IOStatus::OK();
+  }
+
+  const std::string path_;
+  const int descriptor_;
+  mutable std::atomic<int> opening_reads_{kReadsOfOpening};  // that may be left
+};
+
+class PageCacheFileSystem : public rocksdb::FileSystemWrapper {
+ public:
+  using FileSystemWrapper::FileSystemWrapper;
+  const char* Name() const override { return "kindred.PageCacheFileSystem"; }
+
+  IOStatus NewRandomAccessFile(const std::string& path, const rocksdb::FileOptions&,
+                               std::unique_ptr<rocksdb::FSRandomAccessFile>* file,
+                               IODebugContext*) override {
+    if (page_cache_scope != nullptr) return RefuseToOpen();
+    const OpeningStep step;
+    const auto descriptor =
+        static_cast<int>(TEMP_FAILURE_RETRY(open(path.c_str(), O_RDONLY | O_CLOEXEC)));
+    if (descriptor < 0) return StatusOfErrno("cannot open ", path);
+    // A new access time may wait for the journal. Only the file's owner can turn that off.
+    fcntl(descriptor, F_SETFL, O_NOATIME);
+    *file = std::make_unique<PageCacheFile>(path, descriptor);
+    return IOStatus::OK();
+  }
+
+  // The opening of a blob file begins with this.
+  IOStatus GetFileSize(const std::string& path, const IOOptions& options, uint64_t* bytes,
+                       IODebugContext* debug) override {
+    if (page_cache_scope != nullptr) return RefuseToOpen();
+    std::optional<OpeningStep> step;
+    if (path.ends_with(".blob")) step.emplace();
+    return FileSystemWrapper::GetFileSize(path, options, bytes, debug);
+  }
+
+ private:
+  // A worker is about to open it.
+  static IOStatus RefuseToOpen() {
+    page_cache_scope->is_refused_ = true;
+    PauseFor(kPauseForOpening);
+    return IOStatus::IOError();
+  }
+};
+
+PageCacheOnly::PageCacheOnly(OnMiss on_miss) : on_miss_(on_miss) {
+  CHECK(page_cache_scope == nullptr);
+  page_cache_scope = this;
+}
+
+PageCacheOnly::~PageCacheOnly() { page_cache_scope = nullptr; }
+
+bool PageCacheOnly::IsSupported() { return has_nowait; }
+
+bool PageCacheOnly::IsAdvisable() {
+  return has_nowait && opening_steps == 0 && PauseClock::now() >= paused_until.load();
+}
+
+std::shared_ptr<rocksdb::FileSystem> WithPageCacheReads(
+    const std::shared_ptr<rocksdb::FileSystem>& base) {
+  return std::make_shared<PageCacheFileSystem>(base);
+}
+
+}  // namespace kindred
