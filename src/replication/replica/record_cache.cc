@@ -117,6 +117,19 @@ std::optional<uint32_t> RecordCache::UseOf(std::string_view key) const {
   return packed != nullptr ? packed->use() : OpenAt(table_.At(place))->use;
 }
 
+// Hits are not counted, so that they cost no more. An entry that is hit is spared by the hand.
+bool RecordCache::Admits(std::string_view key) {
+  // Eviction under maxmemory knows of a use only by its entry.
+  if (!budget_.IsNearlyFull() || uses_.counts()) return true;
+  constexpr size_t kWindowMin = 16;
+  const size_t window = std::max(size(), kWindowMin);
+  if (window > 2 * misses_.window() || 2 * window < misses_.window()) {
+    const size_t before = std::exchange(misses_, FrequencySketch(window)).bytes();
+    Charge(before, misses_.bytes());
+  }
+  return misses_.Count(Hash64(key)) > 1;
+}
+
 CachedRecord* RecordCache::Insert(std::string_view key, Record record) {
   PutBack();
   auto* entry = new CachedRecord(key);

@@ -25,6 +25,7 @@
 #include <optional>
 #include <string_view>
 
+#include "base/frequency_sketch.h"
 #include "causal/record.h"
 #include "replica/awaited_keys.h"
 #include "replica/cached_record.h"
@@ -55,6 +56,9 @@ class CacheBudget {
   bool IsExceededBy(size_t cache_bytes) const {
     const size_t bytes_max = bytes_max_.load(std::memory_order_relaxed);
     return cache_bytes * caches_ > bytes_max && used() > bytes_max;
+  }
+  bool IsNearlyFull() const {
+    return used() >= bytes_max_.load(std::memory_order_relaxed) / 64 * 63;
   }
   void set_bytes_max(size_t bytes) { bytes_max_.store(bytes, std::memory_order_relaxed); }
   size_t used() const { return used_.load(std::memory_order_relaxed); }
@@ -99,6 +103,11 @@ class RecordCache {
   // Returns the key's entry if it is open, as its payload lies elsewhere; very rarely another's, as
   // only the hash is looked at.
   const CachedRecord* FetchEntry(Glance key) const;
+
+  // Counts a read that has missed the key, and says whether its record is worth a place. In a full
+  // cache it is only if the key was missed lately, too: most keys that are read once are not read
+  // again.
+  bool Admits(std::string_view key);
 
   // REQUIRES: Find(key) is null.
   CachedRecord* Insert(std::string_view key, Record record);
@@ -178,6 +187,8 @@ class RecordCache {
   PackedRecord* lent_ = nullptr;  // what opened_ was made of, for who reads it
   CachedRecord opened_{std::string_view()};
   bool is_changed_ = false;  // while ForEach has opened_
+
+  FrequencySketch misses_;  // empty until the cache has been full
 };
 
 }  // namespace kindred

@@ -100,6 +100,9 @@ Record Replacement(const Guarded::Item& item, Change change) {
 
 constexpr size_t kRecordBytes = 64;  // about what the store adds, with the names of versions
 
+// A record that is lent without a place in the cache stays in memory until the next, uncounted.
+constexpr size_t kUncachedBytesMax = 16u << 10;
+
 // So many actors who have no version any more are worth a round through all replicas.
 constexpr size_t kIdleActorsMax = 2;
 
@@ -125,7 +128,7 @@ CachedRecord* Stripe::Find(std::string_view key) {
   const Found found = store_.Get(Column::kRecords, key, &bytes);
   if (found == Found::kNotInMemory) return nullptr;
   // What does not decode is loaded again, and then the store finds that it is damaged.
-  OnLoaded(std::string(key), found, bytes);
+  Cache(key, found, bytes);
   return cache_.Find(key);
 }
 
@@ -140,12 +143,20 @@ CachedRecord* Stripe::FindToRead(std::string_view key) {
   std::string bytes;
   const Found found = store_.Get(Column::kRecords, key, &bytes);
   if (found == Found::kNotInMemory) return nullptr;
-  if (found == Found::kMissing) {
-    absent_.key_bytes.assign(key.begin(), key.end());
-    return &absent_;
+  // A command looks its pages up again if it has to wait for one, or changes them.
+  if (found == Found::kFound &&
+      (IsPageKey(key) || bytes.size() > kUncachedBytesMax || cache_.Admits(key))) {
+    Cache(key, found, bytes);
+    return cache_.Find(key);
   }
-  OnLoaded(std::string(key), found, bytes);
-  return cache_.Find(key);
+  uncached_.key_bytes.assign(key.begin(), key.end());
+  if (found == Found::kMissing && uncached_.record.empty()) return &uncached_;
+  std::optional<Record> record =
+      DecodeStoredRecord(found == Found::kFound ? std::string_view(bytes) : "");
+  if (!record.has_value()) return nullptr;
+  uncached_.record = DropUpTo(*std::move(record), flushed_[DbOf(key)]);
+  uncached_.settled = false;
+  return &uncached_;
 }
 
 CachedRecord* Stripe::FindAsOf(uint64_t sequence, const std::string& key, std::string_view bytes) {
@@ -157,7 +168,10 @@ CachedRecord* Stripe::FindAsOf(uint64_t sequence, const std::string& key, std::s
 
 bool Stripe::OnLoaded(const std::string& key, Found found, std::string_view bytes) {
   CHECK(found != Found::kNotInMemory);
-  if (cache_.Find(key) != nullptr) return true;
+  return cache_.Find(key) != nullptr || Cache(key, found, bytes);
+}
+
+bool Stripe::Cache(std::string_view key, Found found, std::string_view bytes) {
   std::optional<Record> record = DecodeStoredRecord(found == Found::kFound ? bytes : "");
   if (!record.has_value()) return false;
   CachedRecord* entry = cache_.Insert(key, *std::move(record));

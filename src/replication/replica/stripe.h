@@ -51,7 +51,8 @@ class Stripe {
   CachedRecord* Find(std::string_view key);
   // The same for who only reads it, and at once (RecordCache). Null if it is not at hand.
   CachedRecord* Borrow(std::string_view key);
-  // Borrow, or else Find. But a key that the store lacks gets no place in the cache.
+  // Borrow, or else Find. But a key that the store lacks gets no place in the cache, nor does one
+  // that the cache does not admit.
   CachedRecord* FindToRead(std::string_view key);
   // The same for a key whose record is known as it was in the store when `sequence` was durable.
   // Null also if it may have changed since.
@@ -213,6 +214,8 @@ class Stripe {
   Store& store() { return store_; }
 
  private:
+  // Puts what the store has into the cache, which lacks the key. False: it is no record.
+  bool Cache(std::string_view key, Found found, std::string_view bytes);
   // Adds that the store's record of the entry becomes `after`.
   void AddTo(Batch* batch, CachedRecord& entry, const Record& after);
   void ChangeDigest(uint16_t slot, std::string_view key, const Record& before, const Record& after,
@@ -232,7 +235,7 @@ class Stripe {
   std::mutex mutex_;
   Store& store_;
   RecordCache cache_;
-  CachedRecord absent_{std::string_view()};  // what FindToRead lends for such a key
+  CachedRecord uncached_{std::string_view()};  // what FindToRead lends for such a key
   Loads loads_;
   WatchedKeys watched_;
   uint64_t found_at_hand_ = 0;

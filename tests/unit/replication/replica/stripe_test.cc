@@ -597,5 +597,31 @@ TEST_F(StripeTest, WhatAFlushHasChangedInMemoryOnlyIsWrittenWhole) {
   EXPECT_EQ(OnDisk(key), next);
 }
 
+TEST_F(StripeTest, AFullCacheAdmitsAKeyAtItsSecondRead) {
+  stripe_.Write(Entry(Key("k")), RecordOf(StringAt({kMe, 1}, "v")));
+  store_.Sync();
+  CacheBudget full(0, 1);
+  Stripe later(store_, full);
+  for (const size_t cached : {0u, 1u}) {
+    EXPECT_EQ(Values(later.FindToRead(Key("k"))->record), Strings{"v"});
+    EXPECT_TRUE(later.FindToRead(Key("absent"))->record.empty());
+    EXPECT_EQ(later.cache().size(), cached);
+  }
+}
+
+TEST_F(StripeTest, ARecordThatIsNotAdmittedHeedsFlushesAndInheritsNothing) {
+  stripe_.Write(Entry(Key("old")), RecordOf(StringAt({kMe, 1}, "v")));
+  stripe_.Write(Entry(Key("new")), RecordOf(StringAt({kMe, 3}, "v")));
+  store_.Sync();
+  CacheBudget full(0, 1);
+  Stripe later(store_, full);
+  later.RestoreFlushed(0, 2);
+  CachedRecord& old = *later.FindToRead(Key("old"));
+  EXPECT_TRUE(old.record.empty());
+  old.settled = true;
+  EXPECT_FALSE(later.FindToRead(Key("new"))->settled);
+  EXPECT_EQ(later.cache().size(), 0u);
+}
+
 }  // namespace
 }  // namespace kindred
