@@ -102,7 +102,7 @@ Submitted Coordinator::Submit(const Request& request, std::string* reply, const 
   const auto job = [&] { return NewJob(request, id, path, turn); };
   switch (path) {
     case Path::kReplicas:
-      parts_.reader.Read(job(), turn);
+      if (!parts_.read_frames.TryAdd(request, id, turn)) parts_.reader.Read(job(), turn);
       break;
     case Path::kPrimary:
       parts_.router.Send(job(), {}, turn);

@@ -33,7 +33,9 @@ class Coordinator {
   Submitted SubmitCompound(const Request& request, const Turn& turn);
   // See Node::MayJoinSegment.
   bool MayJoinSegment(const Request& request, const Turn& turn);
-  size_t client_requests() const { return clients_.size() + parts_.frames.client_requests(); }
+  size_t client_requests() const {
+    return clients_.size() + parts_.frames.client_requests() + parts_.read_frames.client_requests();
+  }
   void Abandon(uint64_t id);
 
   // `relay_to`: the member that is to run it in place of this node, by its NumberOfNode.

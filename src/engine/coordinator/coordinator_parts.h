@@ -15,6 +15,7 @@
 #include "routing/frame_router.h"
 #include "routing/key_reader.h"
 #include "routing/own_copy.h"
+#include "routing/read_frames.h"
 #include "routing/router.h"
 #include "script/scripts.h"
 #include "script/slow_scripts.h"
@@ -62,6 +63,7 @@ struct CoordinatorParts {
   FrameRouter& frames;
   ReplySender& replies;
   KeyReader& reader;
+  ReadFrames& read_frames;
   Concluder& concluder;
   Keyspace& keyspace;
   InfoCounters& counters;

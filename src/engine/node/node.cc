@@ -232,10 +232,10 @@ constexpr bool IsForMembers = requires(M m) {
 }
 || requires(M m) { m.at_epoch; }
 || std::is_same_v<M, Ack> || std::is_same_v<M, Acks> || std::is_same_v<M, AckFrame> ||
-    std::is_same_v<M, Tell> || std::is_same_v<M, StepTell> || std::is_same_v<M, Prepared> ||
-    std::is_same_v<M, SnapshotFreeze> || std::is_same_v<M, SnapshotRead> ||
-    std::is_same_v<M, GroupAsk> || std::is_same_v<M, GroupTell> || std::is_same_v<M, HistoryAsk> ||
-    std::is_same_v<M, HistoryTell>;
+    std::is_same_v<M, Tell> || std::is_same_v<M, TellFrame> || std::is_same_v<M, StepTell> ||
+    std::is_same_v<M, Prepared> || std::is_same_v<M, SnapshotFreeze> ||
+    std::is_same_v<M, SnapshotRead> || std::is_same_v<M, GroupAsk> ||
+    std::is_same_v<M, GroupTell> || std::is_same_v<M, HistoryAsk> || std::is_same_v<M, HistoryTell>;
 
 // What names the epoch of another replica set than this node knows is not answered: whichever of
 // the two nodes knows the older one hears of the newer. If it is the asker he begins anew, else his
@@ -261,6 +261,8 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
   if (!is_of_epoch) return timings_.Probe(from, turn);
   Visit(Overloaded{
             [&](Ask& m) { OnAskMessage(from, link, m, turn); },
+            [&](AskFrame& m) { OnAskFrame(from, link, m, turn); },
+            [&](TellFrame& m) { read_frames_.OnTellFrame(from, m, turn); },
             [&](StepAsk& m) { step_joiner_.OnAsk(from, link, m, turn); },
             [&](StepTell& m) { step_joiner_.OnTell(from, m, turn); },
             [&](LeaseAsk& m) { OnLeaseAsk(from, m, turn); },
@@ -296,7 +298,7 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
                 shared_.flushes().Learn(item.db, item.flushed, turn);
               if ((m.id & kRoundBit) == 0) {
                 if (router_.site_barrier().OnTell(from, m, turn)) return;
-                return reader_.OnTell(from, std::move(m), turn);
+                return read_frames_.OnTell(from, std::move(m), turn);
               }
               WithPrimary(m.id,
                           [&](Primary& primary) { primary.OnTell(from, std::move(m), turn); });
@@ -522,7 +524,7 @@ void Node::OnLinkDown(Peer peer, uint64_t now_ms) {
   held_leases_.OnLinkDown(peer);
   const Turn turn = TurnAt(now_ms);
   frame_router_.OnLinkDown(peer, turn);
-  reader_.OnLinkDown(peer, turn);
+  read_frames_.OnLinkDown(peer, turn);
   keyspace_.OnLinkDown(peer, turn);
   search_->OnLinkDown(peer, turn);
   snapshot_rounds_.OnLinkDown(peer);
@@ -569,7 +571,7 @@ void Node::OnScanned(uint64_t ticket, Page page, uint64_t now_ms) {
 bool Node::WantsEndTurn() const {
   return coordinator_.WantsEndTurn() || frame_router_.WantsEndTurn() ||
          shared_.primaries().SenderOf(loop_).WantsFlush() || replies_.WantsFlush() ||
-         held_leases_.WantsEndTurn();
+         held_leases_.WantsEndTurn() || read_frames_.WantsEndTurn();
 }
 
 void Node::EndTurn(uint64_t now_ms) {
@@ -592,6 +594,7 @@ void Node::FlushFrames(uint64_t now_ms) {
   }
   shared_.primaries().SenderOf(loop_).Flush(turn);
   replies_.Flush(turn);
+  read_frames_.EndTurn(turn);
 }
 
 void Node::OnTick(uint64_t now_ms) {
@@ -603,7 +606,7 @@ void Node::OnTick(uint64_t now_ms) {
   databases_ = turn.topology().databases();
   coordinator_.OnTick(turn);
   frame_router_.OnTick(turn);
-  reader_.OnTick(turn);
+  read_frames_.OnTick(turn);
   held_leases_.OnTick(turn);
   waits_.OnTick(turn);
   concluder_.OnTick(turn);

@@ -42,6 +42,7 @@
 #include "node/frame_receiver.h"
 #include "node/shared.h"
 #include "request/request.h"
+#include "routing/read_frames.h"
 #include "routing/step_joiner.h"
 #include "snapshot/client_snapshots.h"
 
@@ -130,7 +131,9 @@ class Node {
   const ClusterView& view() { return view_.Latest(); }
   Shared& shared() { return shared_; }
   // Jobs that wait for replicas, or for a primary.
-  size_t pending() const { return frame_router_.size() + router_.size() + reader_.size(); }
+  size_t pending() const {
+    return frame_router_.size() + router_.size() + read_frames_.size() + reader_.size();
+  }
   // Commands and transactions of this loop's clients that are on their way.
   size_t client_requests() const { return coordinator_.client_requests(); }
   // Whether clients have sent commands on keys since the last call.
@@ -152,6 +155,7 @@ class Node {
   bool HasOwnHandover() const;
 
   // Requests of peers about single records.
+  void OnAskFrame(Peer from, LinkId link, const AskFrame& frame, const Turn& turn);
   void OnAskMessage(Peer from, LinkId link, const Ask& ask, const Turn& turn);
   void OnLeaseAsk(Peer from, const LeaseAsk& ask, const Turn& turn);
   void OnLease(Peer from, Lease&& lease, const Turn& turn);
@@ -195,6 +199,7 @@ class Node {
   ReplySender replies_;
   FrameRouter frame_router_;
   KeyReader reader_;
+  ReadFrames read_frames_{reader_};
 
   Concluder concluder_;
   Keyspace keyspace_;

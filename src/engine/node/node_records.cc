@@ -6,8 +6,11 @@
 #include <utility>
 #include <vector>
 
+#include "loop/key_prefetcher.h"
+#include "message/frame_entries.h"
 #include "node/node.h"
 #include "replica/replica.h"
+#include "replica/stored_entries.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -29,6 +32,29 @@ bool TakesRoom(const Record& record) {
 
 void Node::AnswerLink(LinkId link, Answered&& answered, const Turn& turn) {
   turn.out->answers.push_back({link, answered.after, std::move(answered.message)});
+}
+
+void Node::OnAskFrame(Peer from, LinkId link, const AskFrame& frame, const Turn& turn) {
+  const std::vector<std::string_view> keys = AskedKeys(frame);
+  if (!std::ranges::all_of(keys, IsRecordKey)) return;
+  std::string told;
+  const auto try_tell = [&](size_t i) {
+    const uint32_t vnode = turn.view->VnodeOfRecordKey(keys[i]);
+    Stripe& stripe = shared_.stripes().OfVnode(vnode);
+    std::lock_guard lock(stripe.mutex());
+    const CachedRecord* const entry = own_copy_.FindLeased(stripe, keys[i], vnode, turn);
+    if (entry == nullptr || entry->sequence > shared_.store().durable() ||
+        entry->record.MemoryBytes() > kFramedBytesMax)
+      return false;
+    AppendTell(i, entry->record, DbOf(keys[i]), stripe.flushed(DbOf(keys[i])), &told);
+    return true;
+  };
+  for (size_t i = 0; i < keys.size(); ++i) {
+    if (keys.size() > 1) PrefetchFrom(i, keys, std::identity(), shared_.stripes(), *turn.view);
+    if (!try_tell(i)) OnAskMessage(from, link, AskOfEntry(frame, i, keys[i]), turn);
+    if (told.size() >= kFullFrameBytes || (i + 1 == keys.size() && !told.empty()))
+      AnswerLink(link, {TellFrame{frame.id, std::exchange(told, {})}}, turn);
+  }
 }
 
 void Node::OnAskMessage(Peer from, LinkId link, const Ask& ask, const Turn& turn) {

@@ -74,6 +74,7 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
                     frame_router_,
                     replies_,
                     reader_,
+                    read_frames_,
                     concluder_,
                     keyspace_,
                     shared.counters()}),

@@ -4,17 +4,20 @@
 
 namespace kindred {
 
+bool IsSmallCommand(Args args) {
+  size_t bytes = args.size();
+  for (size_t i = 0; i < args.size() && bytes <= kFramedBytesMax; ++i) bytes += args[i].size();
+  return bytes <= kFramedBytesMax;
+}
+
 std::optional<std::string_view> KeyOfFramed(const CommandRow& row, Args args, uint8_t db) {
   const bool is_plain =
       row.kind == RowKind::kWrite && (row.flags & (kFlagBlocking | kFlagReadonly)) == 0 &&
       row.db_of_key == nullptr && (!MakesCollection(row) || row.name == "restore");
   if (!is_plain || db >= kDatabases || (row.name.starts_with('_') && &row != &EvictRow()))
     return {};
-  size_t bytes = args.size();
-  for (size_t i = 0; i < args.size() && bytes <= kFramedBytesMax; ++i) bytes += args[i].size();
   const KeyRange keys = KeysOf(row, args);
-  return keys.count == 1 && bytes <= kFramedBytesMax ? std::optional(args[keys.first])
-                                                     : std::nullopt;
+  return keys.count == 1 && IsSmallCommand(args) ? std::optional(args[keys.first]) : std::nullopt;
 }
 
 void CommandFrame::Add(const Request& request, uint64_t client_request, Job::Then then) {

@@ -1,7 +1,7 @@
 // Commands that each write one key, on their way to one primary or through it. They stay in the
 // bytes of a ForwardFrame, beside a flat array of what their node knows of them.
 //
-// A plain value, owned by a FrameRouter.
+// A plain value, owned by a FrameRouter. ReadFrames keeps its reads in the same way.
 #ifndef KINDRED_ROUTING_COMMAND_FRAME_H_
 #define KINDRED_ROUTING_COMMAND_FRAME_H_
 
@@ -16,6 +16,7 @@
 
 namespace kindred {
 
+bool IsSmallCommand(Args args);  // enough for a frame
 // Its key, if the command is small, writes just that, and neither blocks nor copies a collection.
 std::optional<std::string_view> KeyOfFramed(const CommandRow& row, Args args, uint8_t db);
 
@@ -33,7 +34,7 @@ struct CommandFrame {
     Consistency consistency;
   };
 
-  // REQUIRES: KeyOfFramed has one
+  // REQUIRES: IsSmallCommand
   void Add(const Request& request, uint64_t client_request, Job::Then then);
   // Finds the entries of a peer's `bytes`. False: there is one that this node cannot run.
   bool Parse(const CommandTable& commands, Views* views);

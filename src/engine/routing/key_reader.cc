@@ -103,6 +103,24 @@ void KeyReader::Read(Job&& job, const Turn& turn) {
   Begin(readings_.Add(std::move(job), For::kJob), turn);
 }
 
+void KeyReader::Adopt(Job&& job, uint64_t id, const ReplicaSet& replicas, Peer replica,
+                      uint64_t asked_ms, const Turn& turn) {
+  Reading& reading = readings_.AddAs(id, std::move(job), For::kJob);
+  reading.attempt = 1;
+  reading.awaits = Awaits::kQuorum;
+  reading.hedge_at_ms = asked_ms + parts_.timings.HedgeMs(replica, *turn.view);
+  const uint32_t need = reading.job.consistency.read.Of(replicas.n());
+  QuorumRead& read =
+      reading.read.emplace(parts_, reading.key(), reading.vnode(), replicas, need, false);
+  read.set_takes_leased();
+  read.NoteAsked(replica, asked_ms);
+}
+
+void KeyReader::NoteLeasedAnswer(const Turn& turn) {
+  // By then the lease may have run out, if nobody uses it.
+  asks_one_until_ms_ = turn.now_ms + parts_.settings.lease_ms / 2;
+}
+
 void KeyReader::Confirm(const std::string& record_key, const Turn& turn) {
   const auto read = CommandOnRecord(turn.topology(), RecordRow(), record_key);
   AskPrimary(readings_.Add(OwnJob(read, turn), For::kNobody), turn);
@@ -169,7 +187,7 @@ void KeyReader::Begin(Reading& reading, const Turn& turn) {
     if (leased) reading.read->set_takes_leased();
   }
   const bool can_suffice = replicas.Suffice(turn.view->ReachableOf(replicas), need);
-  if (can_suffice && reading.read->takes_leased() && turn.now_ms < asks_one_until_ms_) {
+  if (can_suffice && reading.read->takes_leased() && AsksOne(turn)) {
     reading.awaits = Awaits::kQuorum;
     return AskMore(reading, 1, turn);
   }
@@ -210,8 +228,7 @@ void KeyReader::OnTell(Peer from, Tell&& tell, const Turn& turn) {
   parts_.timings.NoteLatency(from, turn.now_ms - reading->read->asked_ms());
   QuorumRead& read = *reading->read;
   if (tell.is_leased && read.takes_leased()) {
-    // By then the lease may have run out, if nobody uses it.
-    asks_one_until_ms_ = turn.now_ms + parts_.settings.lease_ms / 2;
+    NoteLeasedAnswer(turn);
     const uint64_t flushed = parts_.flushes.flushed(reading->db());
     return Answer(*reading, DropUpTo(std::move(tell.items.front().record), flushed), 0, turn);
   }

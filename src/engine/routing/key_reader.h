@@ -41,6 +41,14 @@ class KeyReader {
   using OnMended = std::function<void(const std::string& record_key, Mended mended, const Turn&)>;
   void Mend(const std::string& record_key, OnMended then, const Turn& turn);
 
+  // Goes on with a read for which `replica` was asked FirstQuestion(id) (routing/read_frames.h).
+  void Adopt(Job&& job, uint64_t id, const ReplicaSet& replicas, Peer replica, uint64_t asked_ms,
+             const Turn& turn);
+  static uint64_t FirstQuestion(uint64_t id) { return JobIds::Question(id, 1); }
+  bool AsksOne(const Turn& turn) const { return turn.now_ms < asks_one_until_ms_; }
+  void NoteLeasedAnswer(const Turn& turn);
+  const ReadParts& parts() const { return parts_; }
+
   void OnTell(Peer from, Tell&& tell, const Turn& turn);
   void OnLinkDown(Peer peer, const Turn& turn);
   void OnTick(const Turn& turn);

@@ -260,8 +260,8 @@ bool OwnCopy::IsLeased(const Stripe& stripe, CachedRecord& entry, uint32_t vnode
          IsEnough(Covered::kByLease, stripe, entry, vnode, turn);
 }
 
-const CachedRecord* OwnCopy::FindLeased(Stripe& stripe, const std::string& record_key,
-                                        uint32_t vnode, const Turn& turn) {
+const CachedRecord* OwnCopy::FindLeased(Stripe& stripe, std::string_view record_key, uint32_t vnode,
+                                        const Turn& turn) {
   if (!HasLeases(parts_.settings, turn) || !turn.view->IsReplica(vnode) ||
       parts_.loader.IsLoading(record_key))
     return nullptr;
@@ -320,6 +320,28 @@ std::optional<Record> OwnCopy::WithDoneParts(const Stripe& stripe,
   const bool is_done =
       groups.size() == 1 && !decision.empty() && parts_.decisions.Find(decision).value_or(false);
   return is_done ? std::optional(stripe.Latest(entry)) : std::nullopt;
+}
+
+std::optional<JobResult> OwnCopy::AnswerWithoutPages(const Request& read, const Record& record,
+                                                     const Turn& turn) {
+  if (NeedsMerge(record)) return {};
+  JobResult result;
+  Call call = parts_.calls.Make(read.db, &result.lookups, turn);
+  RunChoices choices;
+  std::optional<NodePages> pages;
+  if (read.row->run != nullptr) {
+    choices.seed = ++last_seed_ ^ turn.steady_us << 16;
+    call.pages = &pages.emplace(parts_.calls.pages(), turn.topology(), turn.now_ms, choices,
+                                [](const std::string&, uint32_t) { return NodePages::Lookup(); });
+    pages->set_fuel_max(parts_.settings.loop_fuel_max / 4);
+  }
+  ReplyWriter writer(&result.reply, read.protocol, read.reply_bytes_max);
+  KeyEvents misses;
+  RunRead(*read.row, record, read.args, call, writer, &misses);
+  if (pages.has_value() && pages->missed() != 0) return {};
+  writer.Finish();
+  parts_.events.TellEvents(misses, 0, turn.loop, turn.out);
+  return result;
 }
 
 std::optional<JobResult> OwnCopy::AnswerWith(const Commands& read, const Record& record,

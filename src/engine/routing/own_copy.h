@@ -73,7 +73,7 @@ class OwnCopy {
   std::optional<Record> WithDoneParts(const Stripe& stripe, const CachedRecord& entry) const;
 
   // The key's entry, if a lease covers it. REQUIRES: the stripe's lock.
-  const CachedRecord* FindLeased(Stripe& stripe, const std::string& record_key, uint32_t vnode,
+  const CachedRecord* FindLeased(Stripe& stripe, std::string_view record_key, uint32_t vnode,
                                  const Turn& turn);
   // What a node without a copy is told of the key, if a lease covers it.
   std::optional<Answered> TellLeased(const Ask& ask, uint32_t vnode, const Turn& turn);
@@ -90,6 +90,10 @@ class OwnCopy {
   std::optional<JobResult> AnswerWith(const Commands& read, const Record& record, uint64_t after,
                                       uint64_t seed, uint64_t fuel_max,
                                       std::vector<std::string>* missed, const Turn& turn);
+
+  // The same without a job. Nothing: it needs pages, or takes long.
+  std::optional<JobResult> AnswerWithoutPages(const Request& read, const Record& record,
+                                              const Turn& turn);
 
  private:
   // What an answer rests on.

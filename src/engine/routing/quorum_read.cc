@@ -55,8 +55,7 @@ void QuorumRead::AskMore(uint32_t count, uint64_t question, uint32_t lane, const
   const auto send = [&](Peer peer) {
     if (count == 0 || asked_.Has(peer) || !replicas_.Has(peer) || !turn.view->link_up(peer)) return;
     --count;
-    asked_.push_back(peer);
-    asked_ms_ = turn.now_ms;
+    NoteAsked(peer, turn.now_ms);
     turn.out->sends.push_back({peer, lane, ask});
   };
   if (ask.step) std::ranges::for_each(turn.view->VouchersOf(vnode_), send);

@@ -30,6 +30,10 @@ class QuorumRead {
   // Asks up to `count` further replicas: those whose word would do from now on, those that are
   // alive, then suspects that may still answer.
   void AskMore(uint32_t count, uint64_t question, uint32_t lane, const Turn& turn);
+  void NoteAsked(Peer peer, uint64_t now_ms) {
+    asked_.push_back(peer);
+    asked_ms_ = now_ms;
+  }
   void OnTell(Peer from, Tell&& tell);
 
   bool Enough() const { return tally_.Enough(); }

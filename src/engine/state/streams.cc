@@ -1,6 +1,7 @@
 #include "state/streams.h"
 
 #include "command/run_command.h"
+#include "message/frame_messages.h"
 #include "request/part.h"
 #include "store/keys.h"
 #include "topology/slot.h"
@@ -45,7 +46,7 @@ Stream StreamOf(const Message& request, const CommandTable& commands, const Stri
   if (const auto* m = request.GetIf<Hint>()) return of_key(m->key);
   if (const auto* m = request.GetIf<GroupDecided>()) return of_key(m->key);
   if (const auto* m = request.GetIf<GroupAsk>()) return of_key(m->key);
-  if (request.Is<HistoryAsk>()) return kAnyOrder;
+  if (request.Is<HistoryAsk, AskFrame>()) return kAnyOrder;
   return request.Is<Publish>() ? kOfPublished : kNeverPassed;
 }
 

@@ -72,6 +72,17 @@ void AddEntriesOf(const WriteFrame& frame, std::vector<Message>* messages) {
   }
 }
 
+void AddEntriesOf(const AskFrame& frame, std::vector<Message>* messages) {
+  for (std::string_view key : AskedKeys(frame))
+    messages->emplace_back(AskOfEntry(frame, messages->size(), key));
+}
+
+void AddEntriesOf(const TellFrame& frame, std::vector<Message>* messages) {
+  Tell::Item item;
+  for (ByteReader in(frame.entries); const auto index = ReadTell(in, &item);)
+    messages->emplace_back(TellOfEntry(frame, *index, item));
+}
+
 void AddEntriesOf(const AckFrame& frame, std::vector<Message>* messages) {
   for (size_t i = 0; i < frame.taken.size(); ++i) {
     if (frame.taken[i] == AckFrame::kNotTaken) continue;
@@ -147,12 +158,58 @@ std::span<Guarded> ReadWrites(const WriteFrame& frame, std::vector<Guarded>* roo
   return {room->data(), in.ok() && history.AtEnd() ? count : 0};
 }
 
+std::vector<std::string_view> AskedKeys(const AskFrame& frame) {
+  std::vector<std::string_view> keys;
+  keys.reserve(std::min(frame.entries.size() / 8, kFrameEntriesMax));
+  ByteReader in(frame.entries);
+  while (in.remaining() > 0 && keys.size() < kFrameEntriesMax) keys.push_back(in.Bytes());
+  if (!in.AtEnd()) keys.clear();
+  return keys;
+}
+
+Ask AskOfEntry(const AskFrame& frame, size_t index, std::string_view key) {
+  Ask ask;
+  ask.id = EntryId(frame.id, index);
+  ask.of_epoch = frame.of_epoch;
+  ask.takes_leased = true;
+  ask.items.push_back({std::string(key), {}});
+  return ask;
+}
+
+void AppendTell(size_t index, const Record& record, uint8_t db, uint64_t flushed,
+                std::string* entries) {
+  ByteWriter out(entries);
+  out.Varint(index);
+  out.U8(db);
+  out.Varint(flushed);
+  record.Encode(out);
+}
+
+std::optional<size_t> ReadTell(ByteReader& in, Tell::Item* item) {
+  FieldReader fields(in);
+  const uint64_t index = in.Varint();
+  item->db = in.U8();
+  item->flushed = in.Varint();
+  fields.Object("", item->record);
+  return in.ok() && index < kFrameEntriesMax ? std::optional(index) : std::nullopt;
+}
+
+Tell TellOfEntry(const TellFrame& frame, size_t index, Tell::Item item) {
+  Tell tell;
+  tell.id = EntryId(frame.id, index);
+  tell.items.push_back(std::move(item));
+  tell.is_leased = true;
+  return tell;
+}
+
 std::vector<Message> Unframe(const Message& message) {
   std::vector<Message> messages;
   if (const auto* frame = message.GetIf<ForwardFrame>()) AddEntriesOf(*frame, &messages);
   if (const auto* frame = message.GetIf<ReplyFrame>()) AddEntriesOf(*frame, &messages);
   if (const auto* frame = message.GetIf<WriteFrame>()) AddEntriesOf(*frame, &messages);
   if (const auto* frame = message.GetIf<AckFrame>()) AddEntriesOf(*frame, &messages);
+  if (const auto* frame = message.GetIf<AskFrame>()) AddEntriesOf(*frame, &messages);
+  if (const auto* frame = message.GetIf<TellFrame>()) AddEntriesOf(*frame, &messages);
   if (const auto* frame = message.GetIf<VerdictFrame>())
     messages.assign(frame->shares.begin(), frame->shares.end());
   return messages;

@@ -6,6 +6,8 @@
 //   write   := index:varint count:varint item* count:varint concluded:dot* decision:bytes
 //   item    := key:bytes base:context dot change count:varint kept:version* flushed:varint
 //              renamed:u8 written:varint
+//   ask     := key:bytes
+//   tell    := index:varint db:u8 flushed:varint record
 #ifndef KINDRED_MESSAGE_FRAME_ENTRIES_H_
 #define KINDRED_MESSAGE_FRAME_ENTRIES_H_
 
@@ -49,6 +51,16 @@ void AppendWrite(size_t index, const Guarded& write, std::span<const Change> pat
 // The writes without their history, at the start of `*room`, whose memory is used again. None: the
 // frame is malformed.
 std::span<Guarded> ReadWrites(const WriteFrame& frame, std::vector<Guarded>* room);
+
+// They point into the frame. None: it is malformed.
+std::vector<std::string_view> AskedKeys(const AskFrame& frame);
+Ask AskOfEntry(const AskFrame& frame, size_t index, std::string_view key);
+
+void AppendTell(size_t index, const Record& record, uint8_t db, uint64_t flushed,
+                std::string* entries);
+// Returns its index. Nothing: there is no further entry, or it is malformed.
+std::optional<size_t> ReadTell(ByteReader& in, Tell::Item* item);
+Tell TellOfEntry(const TellFrame& frame, size_t index, Tell::Item item);
 
 // The adapter for nodes before kFramesVersion: the entries of a frame, each as its own message.
 // None if `message` is no frame.

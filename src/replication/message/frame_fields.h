@@ -27,6 +27,17 @@ void Fields(auto& io, Is<WriteFrame> auto& frame) {
 
 void Fields(auto& io, Is<VerdictFrame> auto& frame) { io.List("shares", frame.shares, kAsFields); }
 
+void Fields(auto& io, Is<AskFrame> auto& frame) {
+  io.Id(frame.id);
+  io.Id(frame.of_epoch);
+  io.Blob("entries", frame.entries);
+}
+
+void Fields(auto& io, Is<TellFrame> auto& frame) {
+  io.Id(frame.id);
+  io.Blob("entries", frame.entries);
+}
+
 void Fields(auto& io, Is<AckFrame> auto& frame) {
   io.Id(frame.id);
   io.Blob("taken", frame.taken);

@@ -1,6 +1,6 @@
-// The four steps of a write: forward, write, ack and reply (docs/internals/writes.md). Each is a
-// *frame*, which has the entries that one loop iteration has for one peer. Plain values;
-// message/frame_entries.h has the bytes of the entries.
+// The four steps of a write: forward, write, ack and reply (docs/internals/writes.md), and the two
+// of a read. Each is a *frame*, which has the entries that one loop iteration has for one peer.
+// Plain values; message/frame_entries.h has the bytes of the entries.
 #ifndef KINDRED_MESSAGE_FRAME_MESSAGES_H_
 #define KINDRED_MESSAGE_FRAME_MESSAGES_H_
 
@@ -67,11 +67,28 @@ struct VerdictFrame {
   std::vector<GroupDecided> shares;
 };
 
+// Reads of a node that is no replica of their keys. Each entry is an Ask that takes a leased
+// answer.
+struct AskFrame {
+  uint64_t id = 0;
+  uint64_t of_epoch = 0;
+  std::string entries;
+};
+
+// The records of an AskFrame that are small, durable and covered by a lease. Each other key gets a
+// Tell.
+struct TellFrame {
+  uint64_t id = 0;
+  std::string entries;
+};
+
 KINDRED_MESSAGE_TYPE(ForwardFrame, 87);
 KINDRED_MESSAGE_TYPE(ReplyFrame, 88);
 KINDRED_MESSAGE_TYPE(WriteFrame, 89);
 KINDRED_MESSAGE_TYPE(AckFrame, 90);
 KINDRED_MESSAGE_TYPE(VerdictFrame, 98);
+KINDRED_MESSAGE_TYPE(AskFrame, 99);
+KINDRED_MESSAGE_TYPE(TellFrame, 100);
 
 }  // namespace kindred
 

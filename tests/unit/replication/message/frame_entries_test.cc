@@ -83,6 +83,24 @@ RC_GTEST_PROP(FrameEntries, AReplyComesBackAsItWas, ()) {
   RC_ASSERT(WireBytesOf(Unframe(frame).at(0)) == WireBytesOf(reply));
 }
 
+RC_GTEST_PROP(FrameEntries, AskedKeysComeBackAllOrNone, (const std::vector<std::string>& keys)) {
+  AskFrame frame;
+  for (const std::string& key : keys) ByteWriter(&frame.entries).Bytes(key);
+  RC_ASSERT(std::ranges::equal(AskedKeys(frame), keys));
+  frame.entries += "\2x";
+  RC_ASSERT(AskedKeys(frame).empty());
+}
+
+RC_GTEST_PROP(FrameEntries, AToldRecordComesBackAsItWas, (uint8_t index, uint64_t flushed)) {
+  const Record record = DrawMessage(kMessageType<Replicate>).Get<Replicate>().record;
+  TellFrame frame;
+  AppendTell(index, record, 3, flushed, &frame.entries);
+  RC_ASSERT(WireBytesOf(Unframe(frame).at(0)) ==
+            WireBytesOf(TellOfEntry(frame, index, {false, record, 3, flushed})));
+  frame.entries.resize(*rc::gen::inRange<size_t>(0, frame.entries.size()));
+  RC_ASSERT(Unframe(frame).empty());
+}
+
 }  // namespace
 
 }  // namespace kindred
