@@ -21,6 +21,7 @@ import sys
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 import cache_load  # noqa: E402  (the path has to be set first)
+import cold_load  # noqa: E402
 import collection_load  # noqa: E402
 import load  # noqa: E402
 import page  # noqa: E402
@@ -104,7 +105,7 @@ def measure(rows, rounds, options, results):
 
 
 def _tool_of(work):
-    tools = (cache_load, collection_load, pipeline_load, transaction_load)
+    tools = (cache_load, cold_load, collection_load, pipeline_load, transaction_load)
     return next((tool for tool in tools if tool.runs(work)), load)
 
 

@@ -73,6 +73,8 @@ class Work:
     words: tuple = ()  # any command; redis-benchmark sends it to the first server only
     made_by: tuple = ()  # the command that makes each of its keys (collection_load.py)
     collection: str = None  # the type of the large one that it works on
+    zipf: bool = False  # the n-th key is drawn in proportion to 1/n; needs kindred_load
+    condition: str = None  # of the page cache and the cores (cold_load.py)
 
 
 def fill(group, data):
@@ -104,8 +106,8 @@ def full_load(group, work, seconds, rate=None):
 
 def paced_load(group, work, seconds, rate):
     """At `rate` operations a second. Latencies count from when an operation was due. Returns None
-    for work other than GET and SET."""
-    if work.words:
+    for work other than GET and SET, and under a condition."""
+    if work.words or work.condition:
         return None
     return _generate(group, work, ["--seconds", str(seconds), "--rate", f"{rate:.0f}"])[0]
 
@@ -116,7 +118,7 @@ def command_lines(group, work):
         commands = _redis_benchmark_commands(group, work, "REQUESTS")[:1]
     else:
         commands = [_generator_command(group, work, [])]
-    if not work.words:
+    if not work.words and not work.condition:
         commands.append(_generator_command(group, work, ["--rate", "RATE"]))
     return [_shown(command, group) for command in commands]
 
@@ -155,6 +157,7 @@ def _generator_command(group, work, options, endpoints=None):
             "--pipeline", str(work.pipeline), "--connections", str(CONNECTIONS),
             "--value-bytes", str(work.data.value_bytes),
             *(["--random-values"] if work.data.random_values else []),
+            *(["--zipf"] if work.zipf else []),
             "--keys", str(_keys(group, work)), *options,
             *(f"{port}={_prefix(prefix, work)}" for port, prefix in endpoints or group.endpoints)]
 

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <chrono>
+#include <cmath>
 #include <cstring>
 #include <functional>
 #include <limits>
@@ -92,7 +93,7 @@ class LoadRun {
     event.data.u64 = index;
     epoll_ctl(epoll_fd_, EPOLL_CTL_ADD, client.connection->fd(), &event);
     if (!plan_.fill) {
-      client.next_key = [this] { return random_.Below(plan_.keys); };
+      client.next_key = [this] { return plan_.zipf ? DrawZipf() : random_.Below(plan_.keys); };
       return;
     }
     // The connections of a target take its keys in turn; the last batches may begin anew.
@@ -104,6 +105,13 @@ class LoadRun {
       next += siblings;
       return key;
     };
+  }
+
+  // Inverts the distribution function of the density 1/x from 1/2 to keys + 1/2.
+  uint64_t DrawZipf() {
+    const double share = std::ldexp(double(random_.Next() >> 11), -53);
+    const double rank = std::pow(2 * double(plan_.keys) + 1, share) / 2;
+    return std::min(static_cast<uint64_t>(rank - 0.5), plan_.keys - 1);
   }
 
   // With a rate: when each connection is to send first, and how long after that again.

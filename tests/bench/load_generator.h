@@ -30,6 +30,7 @@ struct LoadPlan {
   uint64_t keys = 100'000;  // of each prefix
   double seconds = 5;
   double rate = 0;    // commands a second over all connections; 0 means as fast as it goes
+  bool zipf = false;  // the n-th key is drawn in proportion to 1/n, instead of all alike
   bool fill = false;  // each key of each target once, in order, instead of random ones for a time
 };
 

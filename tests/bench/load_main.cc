@@ -69,6 +69,7 @@ int main(int argc, char** argv) {
       ->check(CLI::NonNegativeNumber)
       ->capture_default_str();
   app.add_flag("--random-values", plan.batch.random_values, "that cannot be compressed");
+  app.add_flag("--zipf", plan.zipf, "draw the n-th key in proportion to 1/n");
   app.add_flag("--fill", plan.fill, "each key once instead");
   CLI11_PARSE(app, argc, argv);
 

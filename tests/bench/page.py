@@ -15,6 +15,8 @@ OWN_MARKS = ("<!-- beside itself: begin -->", "<!-- beside itself: end -->")
 DOCUMENT_MARKS = ("<!-- documents: begin -->", "<!-- documents: end -->")
 PIPELINE_MARKS = ("<!-- pipelines: begin -->", "<!-- pipelines: end -->")
 PIPELINE_PAGE = "pipelines.md"  # beside the page that is written
+COLD_MARKS = ("<!-- cold keys: begin -->", "<!-- cold keys: end -->")
+LARGE_PAGE = "large-data.md"  # likewise
 # In the output of --version. The manual names only the versions.
 BUILD_IDS = re.compile(r",? \(?commit [\w-]+\)?| (sha|build)=[\w:]+")
 
@@ -32,9 +34,9 @@ class Line:
 def marks(path, options):
     """(file, marks) of each place that is written."""
     if options.large:
-        return [(path, report.LARGE_MARKS)]
+        return [(path.with_name(LARGE_PAGE), report.LARGE_MARKS)]
     return [(path, report.MARKS), (path, COLLECTION_MARKS), (path, DOCUMENT_MARKS),
-            (path, OWN_MARKS),
+            (path, OWN_MARKS), (path.with_name(LARGE_PAGE), COLD_MARKS),
             (path.with_name(PIPELINE_PAGE), PIPELINE_MARKS)]
 
 
@@ -46,14 +48,18 @@ def write(path, rows, results, options, machine):
     source = _source(options)
     setup = "\n".join(f"- {what}: {BUILD_IDS.sub('', value)}" for what, value in machine.items())
     if options.large:
-        report.write(path, _blocks(rates(lines), peaks(memory), source, setup), report.LARGE_MARKS)
+        report.write(path.with_name(LARGE_PAGE),
+                     _blocks(rates(lines), peaks(memory), source, setup), report.LARGE_MARKS)
         return
-    sections = ("collections", "pipelines", "beside itself")
+    sections = ("collections", "pipelines", "beside itself", "cold keys")
     plain = [line for line in lines if not line.name.startswith(sections)]
-    collections, pipelines, own = (_section(lines, name) for name in sections)
+    collections, pipelines, own, cold = (_section(lines, name) for name in sections)
     documents = [line for line in collections if line.name.startswith(("JSON.", "BF."))]
     collections = [line for line in collections if not line.baseline]
     report.write(path.with_name(PIPELINE_PAGE), _blocks(rates(pipelines), source), PIPELINE_MARKS)
+    if cold:  # they need Kvrocks
+        report.write(path.with_name(LARGE_PAGE), _blocks(rates(cold), _latencies(cold), source),
+                     COLD_MARKS)
     report.write(path, _blocks(costs(own), source), OWN_MARKS)
     report.write(path, _blocks(main_tables(plain, memory), source, setup), report.MARKS)
     report.write(path, _blocks(rates(collections), source), COLLECTION_MARKS)

@@ -255,13 +255,14 @@ def test_the_manual_gets_narrow_tables_with_both_rates_of_each_row_and_a_chart(d
     pipelines = pathlib.Path(shutil.copy(MANUAL.with_name(page.PIPELINE_PAGE), directory))
     for large, rows in ((False, usual), (True, list(all_rows.large(DATA.keys)))):
         document = pathlib.Path(shutil.copy(MANUAL, directory))
+        large_data = pathlib.Path(shutil.copy(MANUAL.with_name(page.LARGE_PAGE), directory))
         results = report.Results()
         for rate, (server, work) in enumerate(sum(compared(rows), []), 9_000_000):
             results.add(server, work, Figures(rate, 1, 2, 3), None, [])
             results.add_group(server, work.data, 100, "server")
         options = types.SimpleNamespace(rounds=1, seconds=1, keys=DATA.keys, large=large)
         page.write(document, rows, results, options, {"Kindred": "9.9 (commit 1a), commit 2b"})
-        text = document.read_text(encoding="utf-8")
+        text = document.read_text(encoding="utf-8") + large_data.read_text(encoding="utf-8")
         text += "" if large else pipelines.read_text(encoding="utf-8")
         for row in rows:
             rates = [f"| {results.full(*side).rate:,.0f} |"

@@ -4,6 +4,7 @@ import dataclasses
 import json
 
 from cache_load import TTL_SECONDS
+from cold_load import BUSY, CACHED, DROPPED
 from collection_load import key_of
 from load import Data, Work
 from pipeline_load import UNITS
@@ -51,7 +52,8 @@ def usual(keys, wait, quick=False, kvrocks=False):
                              random_values=True, filled_once=not quick), wait)
     yield from _absent_keys(data if quick else Data(STORED_KEYS, filled_once=True))
     if kvrocks:
-        yield from _cold_keys(data if quick else Data(COLD_KEYS, filled_once=True))
+        cold = Data(COLD_KEYS, random_values=True, filled_once=True)
+        yield from _cold_keys(data if quick else cold)
 
 
 def large(keys):
@@ -66,7 +68,7 @@ def large(keys):
               memory_target=1.0)
     for command in ("get", "set"):
         for pipeline in PIPELINES:
-            work = Work(command, pipeline, data, "kindred_load")
+            work = Work(command, pipeline, data, "kindred_load", condition=CACHED)
             yield Row(f"ten times the cache, {command.upper()}", "kindred_little", work,
                       "plain_store", work, 0.8)
 
@@ -275,6 +277,8 @@ def _absent_keys(data):
 
 
 def _cold_keys(data):
-    for pipeline in PIPELINES:
-        get = Work("get", pipeline, data)
-        yield Row("cold keys, GET with 64 MB of cache", "kindred_cold", get, "kvrocks", get, 0.9)
+    for name, condition, zipf in (("uniform", CACHED, False), ("Zipf", CACHED, True),
+                                  (BUSY, BUSY, False), (DROPPED, DROPPED, False)):
+        for pipeline, target in zip(PIPELINES, (1.0, 0.9)):
+            get = Work("get", pipeline, data, "kindred_load", zipf=zipf, condition=condition)
+            yield Row(f"cold keys, GET, {name}", "kindred_cold", get, "kvrocks", get, target)
