@@ -142,6 +142,29 @@ CachedRecord* Stripe::FindToRead(std::string_view key) {
   if (CachedRecord* entry = Borrow(key)) return entry;
   std::string bytes;
   const Found found = store_.Get(Column::kRecords, key, &bytes);
+  return Lend(key, found, bytes);
+}
+
+CachedRecord* Stripe::FindUnlocking(std::string_view key, bool to_write) {
+  if (CachedRecord* entry = to_write ? cache_.Find(key) : cache_.Borrow(key)) {
+    ++found_at_hand_;
+    return entry;
+  }
+  // An absent key ends at a filter, in less time than it takes to release the lock.
+  const bool unlocks = !was_absent_;
+  const uint64_t ticket = unlocks ? loads_.Begin(key) : 0;
+  std::string bytes;
+  if (unlocks) mutex_.unlock();
+  const Found found = store_.Get(Column::kRecords, key, &bytes);
+  if (unlocks) mutex_.lock();
+  was_absent_ = found == Found::kMissing;
+  // Another loop may have changed or cached the record meanwhile.
+  if (unlocks && (!loads_.End(key, ticket) || cache_.UseOf(key).has_value())) return Find(key);
+  if (!to_write) return Lend(key, found, bytes);
+  return found != Found::kNotInMemory && Cache(key, found, bytes) ? cache_.Find(key) : nullptr;
+}
+
+CachedRecord* Stripe::Lend(std::string_view key, Found found, std::string_view bytes) {
   if (found == Found::kNotInMemory) return nullptr;
   // A command looks its pages up again if it has to wait for one, or changes them.
   if (found == Found::kFound &&
@@ -151,8 +174,7 @@ CachedRecord* Stripe::FindToRead(std::string_view key) {
   }
   uncached_.key_bytes.assign(key.begin(), key.end());
   if (found == Found::kMissing && uncached_.record.empty()) return &uncached_;
-  std::optional<Record> record =
-      DecodeStoredRecord(found == Found::kFound ? std::string_view(bytes) : "");
+  std::optional<Record> record = DecodeStoredRecord(found == Found::kFound ? bytes : "");
   if (!record.has_value()) return nullptr;
   uncached_.record = DropUpTo(*std::move(record), flushed_[DbOf(key)]);
   uncached_.settled = false;

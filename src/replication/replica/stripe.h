@@ -54,7 +54,10 @@ class Stripe {
   // Borrow, or else Find. But a key that the store lacks gets no place in the cache, nor does one
   // that the cache does not admit.
   CachedRecord* FindToRead(std::string_view key);
-  // The same for a key whose record is known as it was in the store when `sequence` was durable.
+  // Find or FindToRead, for a caller that has no entry in hand and no other stripe's lock. It may
+  // release the lock while the store reads a file, so that other loops do not wait for that.
+  CachedRecord* FindUnlocking(std::string_view key, bool to_write);
+  // Find for a key whose record is known as it was in the store when `sequence` was durable.
   // Null also if it may have changed since.
   CachedRecord* FindAsOf(uint64_t sequence, const std::string& key, std::string_view bytes);
   WatchedKeys& watched() { return watched_; }
@@ -216,6 +219,8 @@ class Stripe {
  private:
   // Puts what the store has into the cache, which lacks the key. False: it is no record.
   bool Cache(std::string_view key, Found found, std::string_view bytes);
+  // The same, if the cache admits it; else it is only lent. Null: it has to be loaded.
+  CachedRecord* Lend(std::string_view key, Found found, std::string_view bytes);
   // Adds that the store's record of the entry becomes `after`.
   void AddTo(Batch* batch, CachedRecord& entry, const Record& after);
   void ChangeDigest(uint16_t slot, std::string_view key, const Record& before, const Record& after,
@@ -236,6 +241,7 @@ class Stripe {
   Store& store_;
   RecordCache cache_;
   CachedRecord uncached_{std::string_view()};  // what FindToRead lends for such a key
+  bool was_absent_ = false;  // the key that FindUnlocking has last asked the store for
   Loads loads_;
   WatchedKeys watched_;
   uint64_t found_at_hand_ = 0;
