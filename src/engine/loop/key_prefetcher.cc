@@ -25,12 +25,20 @@ void KeyPrefetcher::Add(uint32_t vnode, std::string_view record_key) {
 }
 
 void KeyPrefetcher::FetchRecords(absl::FunctionRef<void(uint32_t vnode)> also) {
-  // In one order everywhere, as a flush takes them. Between the steps nothing may be taken or let
-  // go: that would wait for all memory that was asked for.
-  std::ranges::sort(to_lock_);
-  to_lock_.erase(std::unique(to_lock_.begin(), to_lock_.end()), to_lock_.end());
+  // A stripe that is locked is passed over: its holder may be reading a file. Between the steps
+  // nothing may be taken or let go: that would wait for all memory that was asked for.
   absl::InlinedVector<std::unique_lock<std::mutex>, kKeysMax> locks;
-  for (uint32_t index : to_lock_) locks.emplace_back(stripes_[index].mutex());
+  size_t kept = 0;
+  for (size_t i = 0; i < count_; ++i) {
+    const auto kept_end = caches_.begin() + kept;
+    if (std::find(caches_.begin(), kept_end, caches_[i]) == kept_end &&
+        !locks.emplace_back(stripes_[to_lock_[i]].mutex(), std::try_to_lock).owns_lock())
+      continue;
+    caches_[kept] = caches_[i];
+    vnodes_[kept] = vnodes_[i];
+    glances_[kept++] = glances_[i];
+  }
+  count_ = kept;
   std::array<const CachedRecord*, kKeysMax> entries;
   for (size_t i = 0; i < count_; ++i) caches_[i]->FetchTable(glances_[i]);
   for (size_t i = 0; i < count_; ++i) also(vnodes_[i]);
