@@ -142,7 +142,7 @@ bool OwnCopy::AnswerKey(const Request& request, Args args, std::string_view key,
   if (!touches) TellUse(stripe, record_key_, &call);
   const auto use = touches ? std::nullopt : stripe.cache().UseOf(record_key_);
   const bool writes = request.row->kind == RowKind::kWrite;
-  CachedRecord* entry = writes ? stripe.Find(record_key_) : stripe.FindToRead(record_key_);
+  CachedRecord* entry = stripe.FindUnlocking(record_key_, writes);
   // If it has to be loaded that begins now, or who goes on with the command would look in vain
   // again.
   if (entry == nullptr) {

@@ -2,6 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include <functional>
+#include <mutex>
+#include <utility>
+
 #include "replica/record_patch.h"
 #include "replica/stored_group.h"
 #include "tests/unit/replication/replica/stripe_fixture.h"
@@ -621,6 +625,31 @@ TEST_F(StripeTest, ARecordThatIsNotAdmittedHeedsFlushesAndInheritsNothing) {
   old.settled = true;
   EXPECT_FALSE(later.FindToRead(Key("new"))->settled);
   EXPECT_EQ(later.cache().size(), 0u);
+}
+
+// Lets another loop act between a lookup and its return.
+struct OvertakenStore : MemoryStore {
+  Found Get(Column column, std::string_view key, std::string* value) override {
+    const Found found = MemoryStore::Get(column, key, value);
+    if (meanwhile) std::exchange(meanwhile, nullptr)();
+    return found;
+  }
+  std::function<void()> meanwhile;
+};
+
+TEST_F(StripeTest, ALookupWithoutTheLockSeesAWriteThatOvertookIt) {
+  for (const bool is_evicted : {false, true}) {
+    OvertakenStore store;
+    Stripe stripe(store, budget_);
+    store.meanwhile = [&] {
+      std::lock_guard other(stripe.mutex());
+      stripe.Write(*stripe.Find(Key("k")), RecordOf(StringAt({kMe, 1}, "new")));
+      store.Sync();
+      if (is_evicted) stripe.Uncache(Key("k"), store.durable());
+    };
+    std::lock_guard lock(stripe.mutex());
+    EXPECT_EQ(Values(stripe.FindUnlocking(Key("k"), false)->record), Strings{"new"});
+  }
 }
 
 }  // namespace
