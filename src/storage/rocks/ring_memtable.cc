@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <atomic>
+#include <bit>
 #include <cstdint>
 #include <cstring>
 #include <memory>
@@ -32,6 +33,7 @@ constexpr size_t kInternalTagBytes = 8;  // RocksDB's sequence and type behind e
 constexpr size_t kFetchDepth = 5;        // entries of a bucket that are fetched ahead
 constexpr size_t kFetchStep = 4;         // buckets between two looks
 constexpr size_t kCacheLineBytes = 64;
+constexpr size_t kWordBits = 64;
 
 // Keys of any other shape are welcome, too: the number only has to grow with the key.
 size_t BucketOfKey(std::string_view key) {
@@ -95,7 +97,8 @@ class RingMemtable : public rocksdb::MemTableRep {
         compare_(compare),
         bucket_count_(buckets),
         arena_(buckets > 1 ? std::make_unique<HugePageArena>() : nullptr),
-        buckets_(New<Bucket>(buckets)) {}
+        buckets_(New<Bucket>(buckets)),
+        occupied_(New<std::atomic<uint64_t>>(buckets / kWordBits + 1)) {}
 
   rocksdb::KeyHandle Allocate(size_t size, char** entry) override;
   void Insert(rocksdb::KeyHandle handle) override;
@@ -114,6 +117,8 @@ class RingMemtable : public rocksdb::MemTableRep {
   // The last entry of the bucket that is before `internal_key`, or null.
   Node* LastBefore(size_t bucket, const Slice& internal_key) const;
   Node* Last(size_t bucket) const;
+  // The first bucket from this one on that has entries, or else the last of all.
+  size_t NextOccupied(size_t bucket) const;
   Node* First(size_t bucket) const {
     return buckets_[bucket].first.load(std::memory_order_acquire);
   }
@@ -143,8 +148,10 @@ class RingMemtable : public rocksdb::MemTableRep {
   // small.
   const std::unique_ptr<HugePageArena> arena_;
   Bucket* const buckets_;
-  uint64_t random_ = 0x9e3779b97f4a7c15;  // the writer's
-  Path finger_{};  // likewise: with a single bucket, the path up to the entry that came last
+  std::atomic<uint64_t>* const occupied_;  // a bit for each bucket, set after its first entry
+  uint64_t random_ = 0x9e3779b97f4a7c15;   // the writer's
+  Path finger_{};  // likewise: the path up to the entry that last came into a long bucket,
+  size_t finger_bucket_ = 0;  // which is this one
 };
 
 // Walks down from the top level and on as long as `before(node)`; so far as that holds for a
@@ -184,6 +191,15 @@ Node* RingMemtable::AtOrAfter(size_t bucket, const Slice& internal_key) const {
 Node* RingMemtable::Last(size_t bucket) const {
   return LastWhere(
       bucket, [](Node*) { return true; }, nullptr);
+}
+
+size_t RingMemtable::NextOccupied(size_t bucket) const {
+  for (; bucket < bucket_count_; bucket += kWordBits - bucket % kWordBits) {
+    const uint64_t bits =
+        occupied_[bucket / kWordBits].load(std::memory_order_acquire) >> (bucket % kWordBits);
+    if (bits != 0) return bucket + std::countr_zero(bits);
+  }
+  return bucket_count_ - 1;
 }
 
 // Each look fetches an entry further down its bucket, by way of those that earlier looks fetched.
@@ -256,8 +272,8 @@ rocksdb::KeyHandle RingMemtable::Allocate(size_t size, char** entry) {
   return node;
 }
 
-// A finger search, as expiry entries and index data come in sorted runs: it climbs only as far as
-// the last entry's path is wrong for this one. False: it has to be found from the top.
+// A finger search, as expiry entries, index data and pages come in sorted runs: it climbs only as
+// far as the last entry's path is wrong for this one. False: it has to be found from the top.
 bool RingMemtable::AdvancePath(const Slice& internal_key, Path* path) const {
   const auto before = [&](Node* node) {
     return node != nullptr && IsBefore(KeyOf(node), internal_key);
@@ -283,8 +299,8 @@ void RingMemtable::Insert(rocksdb::KeyHandle handle) {
   Tower* tower = bucket.tower.load(std::memory_order_relaxed);
 
   Path own_path{};
-  const bool has_finger = bucket_count_ == 1 && tower != nullptr;
-  Path& path = has_finger ? finger_ : own_path;
+  const bool has_finger = tower != nullptr && std::exchange(finger_bucket_, number) == number;
+  Path& path = tower != nullptr ? finger_ : own_path;
   auto before = [&](Node* other) { return IsBefore(KeyOf(other), internal_key); };
   if (!has_finger || !AdvancePath(internal_key, &path)) LastWhere(number, before, &path);
   uint8_t height = tower != nullptr ? node->height() : 1;
@@ -297,6 +313,9 @@ void RingMemtable::Insert(rocksdb::KeyHandle handle) {
     link.store(node, std::memory_order_release);
     path[level] = node;
   }
+  if (bucket.entries == 0)
+    occupied_[number / kWordBits].fetch_or(uint64_t{1} << (number % kWordBits),
+                                           std::memory_order_release);
   if (tower == nullptr && ++bucket.entries > kEntriesPlain) BuildTower(&bucket);
 }
 
@@ -368,7 +387,8 @@ class RingIterator : public rocksdb::MemTableRep::Iterator {
  private:
   void ToNextBucket() {
     while (whole_ && node_ == nullptr && bucket_ + 1 < table_.bucket_count()) {
-      node_ = table_.First(++bucket_);
+      bucket_ = table_.NextOccupied(bucket_ + 1);
+      node_ = table_.First(bucket_);
       table_.FetchBehind(bucket_);
     }
   }
