@@ -19,7 +19,7 @@ namespace {
 // Each of them may change another page, and a command has to end within the request timeout.
 constexpr size_t kUnorderedElementsMax = 1000;
 constexpr size_t kGatheredBytesMax = size_t{16} << 20;
-constexpr size_t kSortedBytesMax = size_t{8} << 20;
+constexpr size_t kBuiltMembersMax = 4000;
 constexpr std::string_view kEntryIsThere = "ERR The ID specified in XADD is equal or smaller";
 
 }  // namespace
@@ -44,10 +44,8 @@ absl::Status LargeValue::Add(const RdbObject& part) {
     status = SpoolBits(part.string);
   } else if (part.kind == Kind::kJson) {
     status = SendInOrder({"JSON.SET", key_, "$", part.string});
-  } else if (hash_order_.has_value()) {
-    status = hash_order_->Add(part);
   } else {
-    status = has_written_ ? AddUnordered(part) : Gather(part);
+    status = is_sorting_ ? Sort(part) : Gather(part);
   }
   size_ += count + part.string.size();
   return status;
@@ -57,7 +55,7 @@ absl::Status LargeValue::Finish(const RdbObject& last_part, uint64_t expires_ms)
   absl::Status status = Add(last_part);
   if (status.ok() && last_part.kind == Kind::kStream) status = FinishStream(last_part);
   if (status.ok() && last_part.kind == Kind::kBloom) status = FinishBloomFilter(last_part.bloom);
-  if (status.ok()) status = FinishUnordered();
+  if (status.ok()) status = FinishUnordered(last_part.kind);
   if (status.ok()) status = CheckSize(last_part.kind);
   if (!status.ok() || expires_ms == kNever) return status;
   return SendInOrder({"PEXPIREAT", key_, std::to_string(expires_ms)});
@@ -88,12 +86,14 @@ absl::Status LargeValue::Gather(const RdbObject& part) {
     std::ranges::copy(part.members, std::back_inserter(gathered_.members));
     return absl::OkStatus();
   }
-  if (part.kind == Kind::kSortedSet) {
-    absl::Status status = RestoreGathered();
-    return status.ok() ? AddUnordered(part) : status;
-  }
-  absl::Status status = hash_order_.emplace().Add(std::exchange(gathered_, {}));
-  return status.ok() ? hash_order_->Add(part) : status;
+  is_sorting_ = true;
+  absl::Status status = Sort(std::exchange(gathered_, {}));
+  return status.ok() ? Sort(part) : status;
+}
+
+absl::Status LargeValue::Sort(const RdbObject& part) {
+  absl::Status status = by_hash_.Add(part);
+  return status.ok() && part.kind == Kind::kSortedSet ? by_score_.Add(part) : status;
 }
 
 // All fields of a hash may have expired.
@@ -103,38 +103,58 @@ absl::Status LargeValue::RestoreGathered() {
   return SendInOrder({"RESTORE", key_, "0", payload, "REPLACE"});
 }
 
-absl::Status LargeValue::FinishUnordered() {
-  if (!hash_order_.has_value()) return has_written_ ? absl::OkStatus() : RestoreGathered();
+absl::Status LargeValue::FinishUnordered(Kind kind) {
+  if (!is_sorting_) return has_written_ ? absl::OkStatus() : RestoreGathered();
+  if (kind == Kind::kSortedSet) return BuildSortedSet();
+  return SendSorted(by_hash_, kUnorderedElementsMax,
+                    std::bind_front(&LargeValue::AddElements, this));
+}
+
+absl::Status LargeValue::SendSorted(PageOrder& order, size_t elements_max,
+                                    PageOrder::OnPiece send) {
   RateLimiter limiter(options_.bytes_per_s);
-  return hash_order_->Drain(kSortedBytesMax, [&](const RdbObject& piece) {
+  return order.Drain(elements_max, [&](const RdbObject& piece) {
     limiter.Wait(BytesOfPart(piece), options_.is_cancelled);
-    return AddUnordered(piece);
+    absl::Status status = CheckCancelled(options_);
+    return status.ok() ? send(piece) : status;
   });
 }
 
-absl::Status LargeValue::AddUnordered(const RdbObject& part) {
-  const size_t count = part.ElementCount();
-  absl::Status status;
-  for (size_t begin = 0, end = 0; begin < count && status.ok(); begin = end) {
-    for (size_t bytes = 0; end < std::min(count, begin + kUnorderedElementsMax) &&
-                           bytes < ObjectBuilder::kCollectionPartBytes;
-         ++end) {
-      if (part.kind == Kind::kHash)
-        bytes += part.fields[end].name.size() + part.fields[end].value.size();
-      if (part.kind == Kind::kSet) bytes += part.elements[end].size();
-    }
-    status = CheckCancelled(options_);
-    if (status.ok()) status = AddUnordered(part, begin, end);
-  }
-  return status;
+// Release 0.2.0 lacks ZBUILD, and a user may lack the permission. Without members it does nothing.
+absl::Status LargeValue::BuildSortedSet() {
+  const auto probe = target_.AskAll({{"DEL", key_}, {"ZBUILD", key_, "BYSCORE", "0"}}, "");
+  if (!probe.ok()) return probe.status();
+  if (probe->back()->type == REDIS_REPLY_ERROR)
+    return SendSorted(by_score_, kUnorderedElementsMax,
+                      std::bind_front(&LargeValue::AddElements, this));
+  absl::Status status = BuildTree(by_score_, "BYSCORE");
+  if (status.ok()) status = BuildTree(by_hash_, "BYHASH");
+  return status.ok() ? SendInOrder({"ZBUILD", key_, "COMMIT"}) : status;
 }
 
-absl::Status LargeValue::AddUnordered(const RdbObject& part, size_t begin, size_t end) {
+absl::Status LargeValue::BuildTree(PageOrder& order, std::string_view name) {
+  uint64_t sent = 0;
+  return SendSorted(order, kBuiltMembersMax, [&](const RdbObject& piece) {
+    const std::string offset = std::to_string(sent);
+    sent += piece.members.size();
+    std::vector<std::string_view> words = {"ZBUILD", key_, name, offset};
+    std::deque<std::string> scores;
+    for (const auto& [member, score] : piece.members)
+      words.insert(words.end(), {scores.emplace_back(fmt::format("{}", score)), member});
+    // A key needs a member to exist.
+    absl::Status status =
+        has_written_ ? absl::OkStatus()
+                     : SendInOrder({"ZADD", key_, scores.front(), piece.members.front().member});
+    return status.ok() ? SendInOrder(words) : status;
+  });
+}
+
+absl::Status LargeValue::AddElements(const RdbObject& part) {
   const bool is_set = part.kind == Kind::kSet, is_hash = part.kind == Kind::kHash;
   std::vector<std::string_view> words = {is_set ? "SADD" : is_hash ? "HSET" : "ZADD", key_};
   std::deque<std::string> scores;
   RetryingClient::Transaction transaction;
-  for (size_t i = begin; i < end; ++i) {
+  for (size_t i = 0; i < part.ElementCount(); ++i) {
     if (is_set) {
       words.emplace_back(part.elements[i]);
     } else if (!is_hash) {

@@ -2,9 +2,9 @@
 // it is run twice. The key is visible meanwhile, and gets its expiry time last.
 //
 // A set, hash or sorted set is gathered in memory up to a limit. If it ends there, it is written by
-// one RESTORE, which builds its trees bottom-up. Beyond the limit, a set or hash is added in the
-// order of its pages (import/hash_order.h), so its tree still grows page by page. A sorted set has
-// two orders: the rest of it is added as it comes, which Redis makes that of the scores.
+// one RESTORE, which builds its trees bottom-up. Beyond the limit it is added in the order of its
+// pages (import/page_order.h), so its trees still grow page by page. A sorted set is sent once for
+// each of its two orders, with ZBUILD; or with ZADD, if the target refuses that.
 //
 // A stream's groups follow its entries in RDB, but only RESTORE can create them exactly: no command
 // sets a consumer's times, or makes a deleted entry pending. So the entries wait in a temporary
@@ -22,9 +22,9 @@
 #include <string>
 #include <vector>
 
-#include "import/hash_order.h"
 #include "import/input_file.h"
 #include "import/load_options.h"
+#include "import/page_order.h"
 #include "import/retrying_client.h"
 #include "rdb/object.h"
 
@@ -46,9 +46,12 @@ class LargeValue {
   absl::Status AddToList(const RdbObject& part);
   absl::Status Gather(const RdbObject& part);
   absl::Status RestoreGathered();
-  absl::Status FinishUnordered();
-  absl::Status AddUnordered(const RdbObject& part);
-  absl::Status AddUnordered(const RdbObject& part, size_t begin, size_t end);
+  absl::Status FinishUnordered(Kind kind);
+  absl::Status Sort(const RdbObject& part);
+  absl::Status SendSorted(PageOrder& order, size_t elements_max, PageOrder::OnPiece send);
+  absl::Status AddElements(const RdbObject& part);
+  absl::Status BuildSortedSet();
+  absl::Status BuildTree(PageOrder& order, std::string_view name);
   absl::Status SpoolEntries(const RdbObject& part);
   absl::Status SpoolBits(std::string_view bits);
   absl::Status Spool(const RetryingClient::Transaction& transaction);
@@ -64,7 +67,8 @@ class LargeValue {
   uint64_t size_ = 0;  // elements, or bytes of a string
   RdbObject gathered_;
   size_t gathered_bytes_ = 0;
-  std::optional<HashOrder> hash_order_;
+  bool is_sorting_ = false;  // it is too large to be gathered
+  PageOrder by_hash_{PageOrder::Order::kByHash}, by_score_{PageOrder::Order::kByScore};
   std::optional<InputFile> spool_;  // (commands:length bytes:string)*, as in rdb/encoding.h
 };
 

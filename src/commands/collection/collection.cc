@@ -124,6 +124,12 @@ Tree& Collection::tree(size_t index) {
   return *tree;
 }
 
+void Collection::SwapTrees(size_t a, size_t b) {
+  tree(a);
+  tree(b);
+  trees_[a].swap(trees_[b]);
+}
+
 void Collection::Trim(Tree& tree, uint64_t from, uint64_t to) {
   CHECK(is_queue());
   if (to <= from + write_.pruned_pages_max) return tree.Erase(from, to);

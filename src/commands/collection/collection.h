@@ -52,6 +52,8 @@ class Collection {
 
   Kind kind() const { return kind_; }
   Tree& tree(size_t index = 0);
+  // References to the two change places, too. REQUIRES: neither is a queue
+  void SwapTrees(size_t a, size_t b);
   // Counters and flags of its type; empty at first. It is rewritten with the root: keep it short.
   std::string& header() { return header_; }
   // When the first of its elements expires. The key's primary is then sent `_trim key`.

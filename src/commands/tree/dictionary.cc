@@ -29,8 +29,6 @@ bool IsTaggedCursor(uint64_t cursor) {
          cursor >> (8 * kHashBytes - kBitsBehindPrefix + kCursorTagBits) == 0;
 }
 
-uint64_t ShortHashOf(std::string_view name) { return Hash64(name) >> kDroppedBits; }
-
 std::string KeyOfHash(uint64_t hash) {
   std::string key;
   ByteWriter(&key).U64(hash << kDroppedBits);
@@ -61,8 +59,10 @@ Dictionary::Item ItemOf(const Tree::Entry& entry) {
 
 }  // namespace
 
+uint64_t Dictionary::OrderOf(std::string_view name) { return Hash64(name) >> kDroppedBits; }
+
 Dictionary::Place Dictionary::Find(std::string_view name) {
-  const std::string key = KeyOfHash(ShortHashOf(name));
+  const std::string key = KeyOfHash(OrderOf(name));
   uint64_t rank = tree_.LowerBound(key);
   for (; const std::optional<Tree::Entry> entry = tree_.AtIfKey(rank, key); ++rank) {
     if (const Item item = ItemOf(*entry); item.name == name) return {rank, item.value};
@@ -97,13 +97,17 @@ uint64_t Dictionary::Scan(uint64_t cursor, uint64_t count,
 
 void Dictionary::Put(const Place& place, std::string_view name, std::string_view value) {
   if (place.value.has_value()) return tree_.Replace(place.rank, EncodeItem(name, value));
-  tree_.Insert(place.rank, KeyOfHash(ShortHashOf(name)), EncodeItem(name, value));
+  tree_.Insert(place.rank, KeyOfHash(OrderOf(name)), EncodeItem(name, value));
+}
+
+void Dictionary::Append(const Item& item) {
+  tree_.Append(KeyOfHash(OrderOf(item.name)), EncodeItem(item.name, item.value));
 }
 
 void Dictionary::Fill(std::span<const Item> items) {
   std::vector<std::pair<uint64_t, size_t>> order;
   order.reserve(items.size());
-  for (const Item& item : items) order.emplace_back(ShortHashOf(item.name), order.size());
+  for (const Item& item : items) order.emplace_back(OrderOf(item.name), order.size());
   std::ranges::sort(order);
   for (const auto& [hash, i] : order)
     tree_.Append(KeyOfHash(hash), EncodeItem(items[i].name, items[i].value));

@@ -35,6 +35,9 @@ class Dictionary {
   // `tree` outlives it.
   explicit Dictionary(Tree& tree) : tree_(tree) {}
 
+  // Names ascend by this number.
+  static uint64_t OrderOf(std::string_view name);
+
   uint64_t size() const { return tree_.size(); }
 
   Place Find(std::string_view name);
@@ -50,6 +53,8 @@ class Dictionary {
   void EraseRanks(std::vector<uint64_t> ranks) { tree_.EraseRanks(std::move(ranks)); }
   // Quicker than to put them one by one. REQUIRES: it is empty, and no name is there twice
   void Fill(std::span<const Item> items);
+  // REQUIRES: the name is new, and no other has a higher OrderOf
+  void Append(const Item& item);
 
  private:
   Tree& tree_;

@@ -39,6 +39,37 @@ void Zadd(CommandKeys& keys, Args args, ReplyWriter& reply) {
   AddToSortedSet(keys[0], options, pairs, reply);
 }
 
+void CommitZbuild(CommandKey& key, ReplyWriter& reply) {
+  Collection* const collection = key.Find(Kind::kSortedSet);
+  if (collection == nullptr) return reply.Integer(0);
+  SortedSetBuilder builder(*collection);
+  const uint64_t size = builder.size(SortedSetBuilder::Order::kByScore);
+  if (size > 0) {
+    builder.Commit();
+    key.Notify('z', "zadd");
+  }
+  reply.Integer(static_cast<int64_t>(size));
+}
+
+// It appends only at the offset that it is told, so it may be sent twice.
+void Zbuild(CommandKeys& keys, Args args, ReplyWriter& reply) {
+  using Order = SortedSetBuilder::Order;
+  if (args.size() == 3 && SameWord(args[2], "commit")) return CommitZbuild(keys[0], reply);
+  const Order order = SameWord(args[2], "byscore") ? Order::kByScore : Order::kByHash;
+  if (args.size() % 2 != 0 || (order == Order::kByHash && !SameWord(args[2], "byhash")))
+    Fail(kSyntax);
+  const uint64_t offset = CountArgument(args[3]);
+  std::vector<ScoredMember> members;
+  members.reserve(args.size() / 2);
+  for (size_t i = 4; i < args.size(); i += 2)
+    members.push_back({std::string(args[i + 1]), ScoreArgument(args[i])});
+  Collection* const collection = keys[0].Find(Kind::kSortedSet);
+  if (collection == nullptr) return reply.Integer(0);
+  SortedSetBuilder builder(*collection);
+  if (offset == builder.size(order) && !members.empty()) builder.Append(order, members);
+  reply.Integer(static_cast<int64_t>(builder.size(order)));
+}
+
 void Zrem(CommandKeys& keys, Args args, ReplyWriter& reply) {
   std::optional<SortedSet> set = FindSortedSet(keys[0]);
   if (!set.has_value()) return reply.Integer(0);
@@ -109,6 +140,20 @@ constexpr CommandRow kMemberRows[] = {
      .group = "sorted-set",
      .complexity = "O(log(N)) for a sorted set of N members",
      .arguments = "key increment:integer member"},
+    {.name = "zbuild",
+     .arity = -3,
+     .flags = kFlagWrite | kFlagDenyOom | kFlagCollection,
+     .acl = kAclSortedSet | kAclDangerous,
+     .keys = kFirstKey,
+     .key_use = kKeyReadWrite | kKeyUpdate | kKeyDelete,
+     .kind = RowKind::kWrite,
+     .run = Run<Zbuild>,
+     .summary = "Builds the replacement of a sorted set from sorted members, for kindred import.",
+     .since = "0.3.0",
+     .group = "sorted-set",
+     .complexity = "O(M+log(N)) for M members in a sorted set of N",
+     .arguments = "key step=BYSCORE|BYHASH|COMMIT [offset:integer] [data={score:double member}]...",
+     .is_internal = true},
     {.name = "zrem",
      .arity = -3,
      .flags = kFlagWrite | kFlagFast | kFlagCollection,

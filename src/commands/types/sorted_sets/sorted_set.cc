@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/hash.h"
 #include "tree/tree_stop.h"
 
 namespace kindred {
@@ -21,6 +22,10 @@ constexpr uint64_t kSignBit = uint64_t{1} << 63;
 constexpr uint64_t kSmallMembersMax = 128;
 constexpr size_t kSmallMemberBytesMax = 64;
 constexpr std::string_view kLargeHeader = "\x01";
+
+// Of a SortedSetBuilder.
+constexpr size_t kFirstBuiltTree = 2;
+constexpr size_t kBalanceTree = 4;
 
 uint64_t OrderedBits(double score) {
   const auto bits = std::bit_cast<uint64_t>(score == 0 ? 0.0 : score);
@@ -86,6 +91,8 @@ SortedSet::SortedSet(Collection& collection)
     : header_(collection.header()), by_score_(collection.tree(0)), by_member_(collection.tree(1)) {
   if (by_score_.size() != by_member_.size()) FailAsDamaged();
 }
+
+uint64_t SortedSet::OrderOf(double score) { return OrderedBits(score); }
 
 std::optional<double> SortedSet::ScoreOf(std::string_view member) {
   return ScoreAt(by_member_.Find(member));
@@ -184,10 +191,16 @@ bool SortedSet::Remove(std::string_view member) {
   return true;
 }
 
+// In the dictionary's order, a look-up finds its pages in the processor's cache.
 void SortedSet::Erase(uint64_t from, uint64_t to) {
-  std::vector<uint64_t> ranks;
+  std::vector<std::pair<uint64_t, std::string>> members;
   Scan(from, to, Tree::Order::kAscending, [&](std::string_view member, double) {
-    const Dictionary::Place place = by_member_.Find(member);
+    members.emplace_back(Dictionary::OrderOf(member), member);
+  });
+  std::ranges::sort(members);
+  std::vector<uint64_t> ranks;
+  ForEachElement(members.size(), [&](size_t i) {
+    const Dictionary::Place place = by_member_.Find(members[i].second);
     if (!place.value.has_value()) FailAsDamaged();
     ranks.push_back(place.rank);
   });
@@ -214,6 +227,61 @@ void SortedSet::Fill(std::vector<ScoredMember> members) {
 
 void SortedSet::NoteGrowth(std::string_view member) {
   if (size() > kSmallMembersMax || member.size() > kSmallMemberBytesMax) header_ = kLargeHeader;
+}
+
+Tree& SortedSetBuilder::TreeOf(Order order) {
+  return collection_.tree(kFirstBuiltTree + static_cast<size_t>(order));
+}
+
+ScoredMember SortedSetBuilder::Last(Order order) {
+  Tree& tree = TreeOf(order);
+  if (order == Order::kByHash) {
+    const Dictionary::Item item = Dictionary(tree).At(tree.size() - 1);
+    return {std::string(item.name), DecodeScore(item.value)};
+  }
+  std::string joined;
+  const Tree::Entry entry = tree.At(tree.size() - 1);
+  return {std::string(MemberOf(entry, &joined)), DecodeScore(entry.key)};
+}
+
+uint64_t SortedSetBuilder::TakeBalance() {
+  Tree& tree = collection_.tree(kBalanceTree);
+  const uint64_t balance = tree.empty() ? 0 : ByteReader(tree.KeyAt(0)).U64();
+  tree.Erase(0, tree.size());
+  return balance;
+}
+
+void SortedSetBuilder::Append(Order order, std::span<const ScoredMember> members) {
+  collection_.Spend(members.size());
+  const bool is_by_score = order == Order::kByScore;
+  const auto place_of = [is_by_score](const ScoredMember& each) {
+    return std::pair(is_by_score ? OrderedBits(each.score) : Dictionary::OrderOf(each.member),
+                     std::string_view(each.member));
+  };
+  Tree& tree = TreeOf(order);
+  const ScoredMember last = tree.empty() ? ScoredMember() : Last(order);
+  auto place = place_of(last);
+  uint64_t balance = TakeBalance();
+  for (const ScoredMember& each : members) {
+    const auto before = std::exchange(place, place_of(each));
+    if (!tree.empty() && place <= before) Fail("ERR a member is repeated or out of order");
+    const std::string score = EncodeScore(each.score);
+    const uint64_t hash = Hash64(score, Hash64(each.member));
+    balance = is_by_score ? balance + hash : balance - hash;
+    is_by_score ? tree.Append(OrderKey(each.member, each.score), TailOf(each.member))
+                : Dictionary(tree).Append({each.member, score});
+  }
+  collection_.tree(kBalanceTree).Append(BytesOfBits(balance), {});
+}
+
+void SortedSetBuilder::Commit() {
+  if (size(Order::kByScore) != size(Order::kByHash) || TakeBalance() != 0)
+    Fail("ERR the two orders have different members");
+  for (size_t i = 0; i < kFirstBuiltTree; ++i) {
+    collection_.tree(i).Erase(0, collection_.tree(i).size());
+    collection_.SwapTrees(i, kFirstBuiltTree + i);
+  }
+  collection_.header() = kLargeHeader;
 }
 
 }  // namespace kindred

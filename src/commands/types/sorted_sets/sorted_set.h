@@ -48,6 +48,9 @@ class SortedSet {
   // `collection` outlives it.
   explicit SortedSet(Collection& collection);
 
+  // Scores ascend by this number.
+  static uint64_t OrderOf(double score);
+
   uint64_t size() const { return by_score_.size(); }
   // For OBJECT ENCODING: "listpack" or "skiplist".
   std::string_view encoding() const { return is_small() ? "listpack" : "skiplist"; }
@@ -91,6 +94,32 @@ class SortedSet {
   std::string& header_;
   Tree& by_score_;
   Dictionary by_member_;
+};
+
+// Builds the two trees of a sorted set bottom-up, over many commands. Each tree gets all members in
+// its own order, so each page is written once. Until the commit they are the third and fourth tree
+// of the collection, which no other command looks at. The fifth has one entry: the sum of the
+// hashes of what the one has got, less that of the other.
+class SortedSetBuilder {
+ public:
+  // By SortedSet::OrderOf the score, or Dictionary::OrderOf the member; then by the member's bytes.
+  enum class Order : uint8_t { kByScore, kByHash };
+
+  // `collection` outlives it.
+  explicit SortedSetBuilder(Collection& collection) : collection_(collection) {}
+
+  uint64_t size(Order order) { return TreeOf(order).size(); }
+  // Fails the command unless each comes behind the one before it. REQUIRES: no score is NaN
+  void Append(Order order, std::span<const ScoredMember> members);
+  // What was built replaces the set. Fails the command unless both trees have got the same.
+  void Commit();
+
+ private:
+  Tree& TreeOf(Order order);
+  ScoredMember Last(Order order);
+  uint64_t TakeBalance();
+
+  Collection& collection_;
 };
 
 }  // namespace kindred

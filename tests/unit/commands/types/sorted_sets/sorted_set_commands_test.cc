@@ -1,10 +1,12 @@
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <string>
 
 #include "command/argument_docs.h"
 #include "sorted_sets/sorted_set_families.h"
 #include "tests/fixtures/fake_keyspace.h"
+#include "tree/dictionary.h"
 
 namespace kindred {
 namespace {
@@ -109,6 +111,43 @@ TEST_P(SortedSetCommands, ZrandmemberRepeatsOnlyWithANegativeCount) {
   EXPECT_TRUE(Run({"zrandmember", "z", "3"}).starts_with("*3 "));
   EXPECT_TRUE(Run({"zrandmember", "z", "-9", "withscores"}).starts_with("*18 "));
   EXPECT_EQ(Run({"zrandmember", "z", "-10000001"}), "-ERR value is out of range");
+}
+
+TEST_P(SortedSetCommands, ZbuildReplacesTheSetAtItsCommitAndMayBeRepeated) {
+  std::vector<std::string> members;
+  for (int i = 100; i < 200; ++i)
+    members.push_back(std::string(i < 190 ? 0 : 300, '0') + std::to_string(i));
+  for (const std::string order : {"byscore", "byhash"}) {
+    for (size_t first = 0; first < members.size(); first += 5) {
+      std::vector<std::string> words = {"zbuild", "z", order, std::to_string(first)};
+      for (size_t i = first; i < first + 5; ++i)
+        words.insert(words.end(), {std::to_string(std::stoi(members[i]) / 10), members[i]});
+      for (int twice = 0; twice < 2; ++twice)
+        EXPECT_EQ(RunWords(words), ":" + std::to_string(first + 5));
+    }
+    std::ranges::sort(members, {}, Dictionary::OrderOf);
+  }
+  EXPECT_EQ(Run({"zcard", "z"}), ":4");
+  EXPECT_EQ(Run({"zbuild", "z", "commit"}), ":100");
+  EXPECT_EQ(Run({"zbuild", "z", "commit"}), ":0");
+  EXPECT_EQ(Run({"zscore", "z", "a"}), "$-1");
+  for (const std::string& member : members)
+    EXPECT_EQ(Run({"zrank", "z", member}), ":" + std::to_string(std::stoi(member) - 100));
+}
+
+TEST_P(SortedSetCommands, ZbuildRefusesWhatWouldMakeNoSortedSet) {
+  const std::string unordered = "-ERR a member is repeated or out of order";
+  const std::string different = "-ERR the two orders have different members";
+  EXPECT_EQ(Run({"zbuild", "absent", "byscore", "0", "1", "x"}), ":0");
+  EXPECT_EQ(Run({"zbuild", "z", "byscore"}), "-ERR syntax error");
+  EXPECT_EQ(Run({"zbuild", "z", "byscore", "0", "nan", "x"}), "-ERR value is not a valid float");
+  EXPECT_EQ(Run({"zbuild", "z", "byscore", "0", "1", "x"}), ":1");
+  EXPECT_EQ(Run({"zbuild", "z", "byscore", "1", "0", "y"}), unordered);
+  EXPECT_EQ(Run({"zbuild", "z", "byhash", "0", "1", "x", "2", "x"}), unordered);
+  EXPECT_EQ(Run({"zbuild", "z", "commit"}), different);
+  EXPECT_EQ(Run({"zbuild", "z", "byhash", "0", "2", "x"}), ":1");
+  EXPECT_EQ(Run({"zbuild", "z", "commit"}), different);
+  EXPECT_EQ(Run({"zcard", "z"}), ":4");
 }
 
 }  // namespace
