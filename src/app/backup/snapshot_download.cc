@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <chrono>
+#include <ctime>
 #include <thread>
 #include <vector>
 
 #include "absl/strings/str_join.h"
+#include "backup/download_pace.h"
 #include "fmt/format.h"
 #include "replica/stored_entries.h"
 #include "store/keys.h"
@@ -21,15 +23,12 @@ using std::chrono::steady_clock;
 constexpr int kDownloadsMax = 3;
 constexpr milliseconds kRetryFor(10'000);
 constexpr milliseconds kRetryAfter(500);
-// A page occupies an event loop, so it is short while clients are harmed, unless the round trip is
-// what takes the time.
-constexpr int kShortPageEntries = 200;
-constexpr int kNearPageEntries = 1000;
-constexpr int kFarPageEntries = 10'000;
-constexpr milliseconds kFarFrom(10);
-constexpr int64_t kFullPace = 100;
-constexpr int64_t kPaceOfOldNodes = 25;  // which tell none
-constexpr milliseconds kRestMax(250);
+
+DownloadPace::Duration TimeOn(clockid_t clock) {
+  timespec now = {};
+  clock_gettime(clock, &now);
+  return std::chrono::seconds(now.tv_sec) + std::chrono::microseconds(now.tv_nsec / 1000);
+}
 
 // By slot; 0: it has none.
 using DigestsOfSlots = std::vector<uint64_t>;
@@ -205,12 +204,9 @@ class Download {
   }
 
   absl::Status CopyPage() {
-    const auto begun = steady_clock::now();
-    const bool is_far = bytes_ > 0 && quickest_ > kFarFrom;
-    const int entries = is_far              ? kFarPageEntries
-                        : pace_ < kFullPace ? kShortPageEntries
-                                            : kNearPageEntries;
-    std::vector<std::string> words = {"KINDRED", "SNAPSHOT", "NEXT", std::to_string(entries)};
+    const auto begun = TimeOn(CLOCK_MONOTONIC), cpu_before = TimeOn(CLOCK_THREAD_CPUTIME_ID);
+    std::vector<std::string> words = {"KINDRED", "SNAPSHOT", "NEXT",
+                                      std::to_string(pace_.page_records())};
     for (until_ = std::max(until_, slot_ + 1); until_ < kSlots && !IsSkipped(until_);) ++until_;
     // Older nodes know no range, and tell no digests.
     if (until_ < kSlots || (slot_ > 0 && IsSkipped(slot_ - 1)))
@@ -218,25 +214,24 @@ class Download {
     const auto reply = Ask(words, "TRYAGAIN");
     if (!reply.ok()) return reply.status();
     if ((*reply)->elements < 2) return Malformed();
-    const auto took = steady_clock::now() - begun;
-    quickest_ = std::min(quickest_, took);
+    DownloadPace::Step step{.asking = TimeOn(CLOCK_MONOTONIC) - begun};
     slot_ = (*reply)->element[0]->integer;
-    pace_ = (*reply)->elements > 2
-                ? std::clamp<int64_t>((*reply)->element[2]->integer, 1, kFullPace)
-                : kPaceOfOldNodes;
+    step.percent =
+        (*reply)->elements > 2 ? (*reply)->element[2]->integer : DownloadPace::kOfOldNodes;
     const std::string_view page = TextOfReply(*(*reply)->element[1]);
-    if (absl::Status status = AddPage(page); !status.ok()) return status;
+    if (absl::Status status = AddPage(page, &step.records); !status.ok()) return status;
+    step.bytes = page.size();
+    step.storing = TimeOn(CLOCK_MONOTONIC) - begun - step.asking;
+    step.cpu = TimeOn(CLOCK_THREAD_CPUTIME_ID) - cpu_before;
     control_.on_bytes(bytes_ += page.size());
     limiter_.Wait(page.size(), [this] { return !Progress().ok(); });
-    const auto worked = is_far ? took - quickest_ : took;
-    if (control_.bytes_per_s == 0)
-      std::this_thread::sleep_for(
-          std::min<steady_clock::duration>(worked * (kFullPace - pace_) / pace_, kRestMax));
+    const DownloadPace::Duration rest = pace_.OnPage(step);
+    if (control_.bytes_per_s == 0) std::this_thread::sleep_for(rest);
     return absl::OkStatus();
   }
 
-  absl::Status AddPage(std::string_view page) {
-    for (ByteReader in(page); !in.AtEnd();) {
+  absl::Status AddPage(std::string_view page, size_t* records) {
+    for (ByteReader in(page); !in.AtEnd(); ++*records) {
       const std::string_view key = in.Bytes(), record = in.Bytes();
       if (!in.ok() || !IsRecordKey(key)) return Malformed();
       if (only_collections_ && !HoldsCollection(key, record)) continue;
@@ -275,8 +270,7 @@ class Download {
   uint64_t slot_ = 0;
   uint64_t until_ = 0;  // the next slot that is skipped
   uint64_t bytes_ = 0;
-  int64_t pace_ = kPaceOfOldNodes;
-  steady_clock::duration quickest_ = steady_clock::duration::max();  // page
+  DownloadPace pace_;
 };
 
 }  // namespace

@@ -16,7 +16,7 @@ namespace {
 
 constexpr uint64_t kSnapshotIdleMs = 3'600'000;
 constexpr uint64_t kSnapshotRenewMs = HeldSnapshots::kKeptMs / 10;
-constexpr int64_t kSnapshotCountMax = 10'000;
+constexpr int64_t kSnapshotCountMax = 32'000;
 
 constexpr std::string_view kSnapshotNotTaken =
     "NOQUORUM a snapshot needs a majority of each key's replicas; nothing was done";

@@ -46,11 +46,11 @@ bool AddToInput(SnapshotTell& page, Column column, RecoveryInput* input) {
 
 // Likewise. What is the same in `merged_before`, as nearly all is, is not decoded again.
 bool MergeInto(const SnapshotTell& page, const SnapshotTell* merged_before, RecordsByKey* records) {
-  for (size_t i = 0; i < page.items.size(); ++i) {
-    const SnapshotTell::Item& item = page.items[i];
-    if (merged_before != nullptr && i < merged_before->items.size() &&
-        merged_before->items[i] == item)
-      continue;
+  std::span<const SnapshotTell::Item> known;
+  if (merged_before != nullptr) known = merged_before->items;
+  for (const SnapshotTell::Item& item : page.items) {
+    while (!known.empty() && known.front().key < item.key) known = known.subspan(1);
+    if (!known.empty() && known.front() == item) continue;
     std::optional<Record> record = DecodeStoredRecord(item.value);
     if (!record.has_value() || !IsRecordKey(item.key)) return false;
     Record& merged = records->try_emplace(records->end(), item.key)->second;
@@ -255,24 +255,44 @@ ClusterSnapshot::Shortfall ClusterSnapshot::shortfall() const {
 
 void ClusterSnapshot::SkipTo(uint16_t slot) { position_ = std::max(position_, StartOfSlot(slot)); }
 
-// A page reaches as far as the same nodes have to be read.
-void ClusterSnapshot::ReadPage(uint32_t entries_max, uint32_t until_slot, OnPage then,
-                               const Turn& turn) {
+// Under a load of writes, replicas differ in every few slots. A page for each run of them would
+// take thousands of round trips. So all nodes are asked that are needed as far as the page is
+// likely to reach. It ends where one of them is no source.
+uint32_t ClusterSnapshot::PlanPage(uint32_t entries_max, uint32_t until_slot,
+                                   PeerList* asked) const {
+  const uint64_t likely_end = slot() + entries_max * (slots_read_ + 1) / (records_read_ + 1);
+  const uint32_t limit = std::min(slot() + kPageSlotsMax, until_slot);
   auto end = static_cast<uint16_t>(slot());
   uint32_t vnode = topology().VnodeOf(end);
-  PeerList sources = SourcesOf(vnode);
-  const PeerList asked = DistinctOf(sources, end);
+  PeerList sources = SourcesOf(vnode), common = sources;
+  const auto is_source = [&](Peer peer) { return sources.Has(peer); };
+  while (++end < limit) {
+    if (topology().VnodeOf(end) != vnode) {
+      sources = SourcesOf(++vnode);
+      if (!std::ranges::all_of(*asked, is_source)) break;
+      std::ranges::copy_if(std::exchange(common, {}), std::back_inserter(common), is_source);
+    }
+    for (Peer peer : DistinctOf(sources, end)) {
+      if (asked->Has(peer)) continue;
+      if (end > likely_end || !common.Has(peer)) return end;
+      asked->push_back(peer);
+    }
+  }
+  return end;
+}
+
+void ClusterSnapshot::ReadPage(uint32_t entries_max, uint32_t until_slot, OnPage then,
+                               const Turn& turn) {
+  const auto first = static_cast<uint16_t>(slot());
+  const uint32_t vnode = topology().VnodeOf(first);
+  PeerList asked = DistinctOf(SourcesOf(vnode), first);
   if (needs_[vnode] == 0) {  // only hints are left of it
     const uint32_t behind = std::min(topology().SlotsOf(vnode).second + 1u, until_slot);
     Answers none;
     return then(MergePages({}, none, StartOfSlot(behind), turn), turn);
   }
   if (asked.empty()) return then(absl::DataLossError(""), turn);
-  for (const uint32_t limit = std::min(end + kPageSlotsMax, until_slot); ++end < limit;) {
-    if (topology().VnodeOf(end) != vnode) sources = SourcesOf(++vnode);
-    if (!std::ranges::is_permutation(DistinctOf(sources, end), asked)) break;
-  }
-  const std::string until = StartOfSlot(end);
+  const std::string until = StartOfSlot(PlanPage(entries_max, until_slot, &asked));
   auto on_pages = [self = shared_from_this(), asked, until, then = std::move(then)](
                       Answers&& answers, const Turn& later) {
     then(self->MergePages(asked, answers, until, later), later);
@@ -312,6 +332,8 @@ absl::StatusOr<RecordsByKey> ClusterSnapshot::MergePages(const PeerList& asked, 
   if (!is_whole) return absl::UnavailableError("");
   records.erase(records.lower_bound(until), records.end());
   recovery_->ApplyTo(position_, until, &records);
+  slots_read_ += ByteReader(until).U16() - slot();
+  records_read_ += records.size();
   position_ = std::move(until);
   return records;
 }

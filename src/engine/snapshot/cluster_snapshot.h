@@ -86,6 +86,8 @@ class ClusterSnapshot : public std::enable_shared_from_this<ClusterSnapshot> {
   PeerList SourcesOf(uint32_t vnode) const;
   // Those of them that have to be read.
   PeerList DistinctOf(const PeerList& sources, uint16_t slot) const;
+  // The slot before which the next page ends. It may add to the nodes that are asked for it.
+  uint32_t PlanPage(uint32_t entries_max, uint32_t until_slot, PeerList* asked) const;
   std::optional<uint64_t> DigestAt(Peer peer, uint16_t slot) const;
   absl::StatusOr<RecordsByKey> MergePages(const PeerList& asked, Answers& answers,
                                           std::string until, const Turn& turn);
@@ -105,6 +107,8 @@ class ClusterSnapshot : public std::enable_shared_from_this<ClusterSnapshot> {
   std::map<Peer, absl::flat_hash_map<uint16_t, uint64_t>> digests_;  // of the slots that each holds
   uint32_t pace_ = Pacer::kFloor;
   std::string position_;  // a record key
+  uint64_t slots_read_ = 0;
+  uint64_t records_read_ = 0;
 };
 
 }  // namespace kindred

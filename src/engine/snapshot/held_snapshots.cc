@@ -8,6 +8,9 @@ namespace kindred {
 namespace {
 
 constexpr size_t kSnapshotPageBytes = 256u << 10;
+// A backup that is behind asks for more entries, and gets more bytes with them.
+constexpr size_t kSnapshotBytesPerEntry = 64;
+constexpr size_t kSnapshotPageBytesMax = 2u << 20;
 
 std::optional<Page> ReadSnapshotKeys(Store& store, const SnapshotRead& read) {
   Page page;
@@ -75,8 +78,10 @@ SnapshotTell HeldSnapshots::Read(const SnapshotRead& read) const {
     if (!digests.has_value()) return {read.id, false};
     return {read.id, true, {{"", digests->Encode()}}};
   }
+  const size_t bytes_max = std::clamp(read.entries_max * kSnapshotBytesPerEntry, kSnapshotPageBytes,
+                                      kSnapshotPageBytesMax);
   const ScanRequest range{static_cast<Column>(read.column), read.from, read.until,
-                          std::max(read.entries_max, 1u), kSnapshotPageBytes};
+                          std::max(read.entries_max, 1u), bytes_max};
   std::optional<Page> page = read.keys.empty() ? store_.ScanSnapshot(read.snapshot, range)
                                                : ReadSnapshotKeys(store_, read);
   if (!page.has_value()) return {read.id, false};

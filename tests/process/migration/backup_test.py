@@ -9,6 +9,7 @@ import subprocess
 import time
 
 from bank import Bank, check_bank
+from flood import flood
 from kindred import BINARY, ReplyError, info, run, wait_until
 from live_import import Import, writing
 from monitoring import Scrape
@@ -255,6 +256,18 @@ def test_a_snapshot_needs_a_majority_and_the_permission_and_ends_with_its_connec
     cluster[2].kill()
     refused, unread = client.pipeline([begin, ("kindred", "snapshot", "next", 10)])
     assert "NOQUORUM" in str(refused) and isinstance(unread, ReplyError)
+
+
+def test_replicas_that_differ_in_many_slots_are_read_in_few_pages(directory):
+    cluster = cluster_in(directory, "", 3)
+    with cluster[0].client(timeout=60) as client:
+        with flood(cluster[1], "set", 200, 16):
+            wait_until(lambda: client("dbsize") > 10_000, 60.0)
+            client("kindred", "snapshot", "begin")
+        pages = 1
+        while client("kindred", "snapshot", "next", 10_000)[0] < 16384:
+            pages += 1
+    assert pages <= 64, pages
 
 
 run(globals())
