@@ -103,8 +103,7 @@ def remove_last_node(cluster):
 
 def measure(folder, options):
     """Returns the peaks of resident memory."""
-    settings = ("--cache-bytes", options.cache_mib * MIB, "--request-timeout-ms", 60_000,
-                "--threads", max(1, (os.cpu_count() or 1) // 3))
+    settings = ("--cache-bytes", options.cache_mib * MIB, "--threads", max(1, (os.cpu_count() or 1) // 3))
     cluster = kindred.Cluster(folder, 3, settings).start()
     servers, peaks = list(cluster), []
     print("| step | seconds | peak resident memory of each node, MiB |\n| --- | --- | --- |")

@@ -17,6 +17,8 @@ constexpr uint32_t kAwayTriesMax = 3;
 constexpr size_t kRoundItems = 500;  // so that no stripe is held for long
 constexpr uint64_t kSettleAnswerMs = 1000;
 constexpr uint64_t kPollEveryMs = 250;
+// For so many bytes of cache the key of one page may wait; further ones overflow.
+constexpr size_t kCacheBytesPerWaitingPage = 2048;
 
 bool HasWatchedKeys(Stripes& stripes) {
   for (uint32_t i = 0; i < stripes.size(); ++i) {
@@ -43,7 +45,11 @@ bool AreAllGone(const std::vector<uint64_t>& numbers, const ClusterView& view) {
 
 }  // namespace
 
-Settler::Settler(const Deps& deps) : deps_(deps) {}
+Settler::Settler(const Deps& deps)
+    : deps_(deps),
+      overflow_(deps.store, deps.waits, [this](std::vector<std::string> keys, const Turn& turn) {
+        Wait(std::move(keys), 0, turn);
+      }) {}
 
 Stripe& Settler::StripeOf(const std::string& key, const Turn& turn) {
   return deps_.stripes.OfVnode(turn.view->VnodeOfRecordKey(key));
@@ -55,7 +61,20 @@ CachedRecord* Settler::Find(Stripe& stripe, const std::string& key) {
 
 void Settler::Take(Stripe& stripe, const Turn& turn) {
   std::vector<std::string> keys = stripe.TakeToSettle();
-  if (deps_.settings.settle_after_ms != 0 && !keys.empty()) Wait(std::move(keys), 0, turn);
+  if (deps_.settings.settle_after_ms == 0 || keys.empty()) return;
+  size_t pages = 0;
+  // The first of a slot waits all the same, so that Begin holds its vnode's floor.
+  std::erase_if(keys, [&, room = RoomForPages()](const std::string& key) {
+    return IsPageKey(key) && ++pages > room && overflow_.Add(key);
+  });
+  Wait(std::move(keys), 0, turn);
+}
+
+size_t Settler::RoomForPages() const {
+  const Settings& settings = deps_.settings;
+  const size_t most =
+      std::max(settings.cache_bytes / kCacheBytesPerWaitingPage / settings.loops, 2 * kRoundItems);
+  return most - std::min(most, waiting_pages_);
 }
 
 void Settler::Wait(std::vector<std::string> keys, uint32_t tries, const Turn& turn) {
@@ -66,6 +85,7 @@ void Settler::Wait(std::vector<std::string> keys, uint32_t tries, const Turn& tu
   if (last == nullptr || last->at_ms != at_ms || last->tries != tries) {
     last = &waiting_.emplace_back(Waiting{at_ms, tries, {}});
   }
+  waiting_pages_ += std::ranges::count_if(keys, IsPageKey);
   std::ranges::move(keys, std::back_inserter(last->keys));
 }
 
@@ -97,8 +117,10 @@ void Settler::OnTick(const Turn& turn) {
   while (!waiting_.empty() && turn.now_ms >= waiting_.front().at_ms) {
     Waiting waiting = std::move(waiting_.front());
     waiting_.pop_front();
+    waiting_pages_ -= std::ranges::count_if(waiting.keys, IsPageKey);
     Begin(std::move(waiting), turn);
   }
+  if (RoomForPages() >= kRoundItems) overflow_.Read(kRoundItems, turn);
   for (auto each = rounds_.begin(); each != rounds_.end();) {
     const bool is_over = turn.now_ms >= each->second.until_ms &&
                          deps_.store.durable() >= each->second.own_mark_after;

@@ -46,6 +46,7 @@
 
 #include "loop/record_loader.h"
 #include "maintenance/hint_holders.h"
+#include "maintenance/tombstone_ranges.h"
 #include "replica/hints.h"
 #include "replica/missed_writes.h"
 #include "replica/stripe.h"
@@ -76,6 +77,7 @@ class Settler {
     Store& store;
     RollbackGuard& guard;
     RecordLoader& loader;
+    Waits& waits;
   };
   explicit Settler(const Deps& deps);
 
@@ -113,6 +115,7 @@ class Settler {
   };
 
   void Wait(std::vector<std::string> keys, uint32_t tries, const Turn& turn);
+  size_t RoomForPages() const;
   void Begin(Waiting waiting, const Turn& turn);
   void AskForRounds(std::vector<Round> rounds, const Turn& turn);
   void OnPolled(Peer from, const SettleTell& tell, const Turn& turn);
@@ -134,6 +137,8 @@ class Settler {
 
   const Deps deps_;
   std::deque<Waiting> waiting_;  // by time
+  size_t waiting_pages_ = 0;     // among their keys
+  TombstoneRanges overflow_;
   std::map<uint64_t, Round> rounds_;
   uint64_t last_id_ = 0;
 };

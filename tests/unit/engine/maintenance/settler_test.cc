@@ -9,6 +9,7 @@
 #include "request/locate.h"
 #include "store/keys.h"
 #include "tests/fixtures/node_fixture.h"
+#include "value/pages.h"
 
 namespace kindred {
 namespace {
@@ -227,6 +228,33 @@ TEST_F(SettlerTest, AReadLeavesOutWhatMayHaveBeenBuriedSince) {
   Answer(asks[0].first, old);
   Answer(asks[1].first, settled);
   EXPECT_EQ(Sent<Ask>().size(), 2u) << "it begins anew";
+}
+
+class SmallSettlerTest : public SettlerTest {
+ protected:
+  SmallSettlerTest() { settings_.cache_bytes = 2u << 20; }
+};
+
+TEST_F(SmallSettlerTest, TheTombstonesOfALargeCollectionAllGoButFewAtATime) {
+  for (uint64_t number = 1; number <= 4000; ++number) {
+    std::string page;
+    LocateKey(node_->view().topology(), PageName{{9, 1}, number, key_}.Encode(), kPageFlag, &page);
+    Version tombstone;
+    tombstone.dot = {9, TimeOfMs(kStartMs) + number};
+    Receive(1, Replicate{0, page, Put({}, {}, tombstone), TimeOfMs(now_ms_)});
+  }
+  ServeDisk();
+  size_t asked = 0;
+  for (uint64_t ms = 0; ms < 10 * kAfterMs; ms += 100) {
+    Pass(100);
+    for (const auto& [peer, ask] : Sent<SettleAsk>()) {
+      asked += peer == 1 ? ask.items.size() : 0;
+      Answer(peer, SettleTell{ask.id, {}, TimeOfMs(now_ms_)});
+    }
+    ASSERT_LE(asked, ms / kAfterMs * 1100);
+  }
+  EXPECT_GE(asked, 4000u);
+  EXPECT_EQ(Stored(), 0u);
 }
 
 }  // namespace
