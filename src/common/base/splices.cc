@@ -1,6 +1,7 @@
 #include "base/splices.h"
 
 #include <algorithm>
+#include <cstring>
 #include <utility>
 
 #include "base/bytes.h"
@@ -8,16 +9,16 @@
 namespace kindred {
 namespace {
 
-constexpr size_t kComparedBytes = 1024;
+constexpr size_t kComparedBytes = 16;  // which takes no call
 constexpr size_t kAnchorBytes = 32;
 constexpr size_t kErasedBytesSought = 4096;
+
+bool IsSameBlock(const char* a, const char* b) { return std::memcmp(a, b, kComparedBytes) == 0; }
 
 size_t SameAtFront(std::string_view a, std::string_view b) {
   const size_t most = std::min(a.size(), b.size());
   size_t same = 0;
-  while (same + kComparedBytes <= most &&
-         a.substr(same, kComparedBytes) == b.substr(same, kComparedBytes))
-    same += kComparedBytes;
+  while (same + kComparedBytes <= most && IsSameBlock(&a[same], &b[same])) same += kComparedBytes;
   while (same < most && a[same] == b[same]) ++same;
   return same;
 }
@@ -26,8 +27,7 @@ size_t SameAtBack(std::string_view a, std::string_view b) {
   const size_t most = std::min(a.size(), b.size());
   size_t same = 0;
   while (same + kComparedBytes <= most &&
-         a.substr(0, a.size() - same)
-             .ends_with(b.substr(b.size() - same - kComparedBytes, kComparedBytes)))
+         IsSameBlock(&a[a.size() - same - kComparedBytes], &b[b.size() - same - kComparedBytes]))
     same += kComparedBytes;
   while (same < most && a[a.size() - same - 1] == b[b.size() - same - 1]) ++same;
   return same;
@@ -51,12 +51,10 @@ std::pair<size_t, size_t> DifferingFronts(std::string_view before, std::string_v
 void AddSplice(size_t offset, std::string_view before, std::string_view after,
                std::string* splices) {
   if (before == after) return;
-  const auto front = static_cast<size_t>(std::ranges::mismatch(before, after).in1 - before.begin());
+  const size_t front = SameAtFront(before, after);
   before.remove_prefix(front);
   after.remove_prefix(front);
-  const auto back = static_cast<size_t>(
-      std::mismatch(before.rbegin(), before.rend(), after.rbegin(), after.rend()).first -
-      before.rbegin());
+  const size_t back = SameAtBack(before, after);
   ByteWriter out(splices);
   out.Varint(offset + front);
   out.Varint(before.size() - back);
@@ -70,8 +68,7 @@ std::string SplicesOfErasures(std::string_view before, std::string_view after) {
   std::string splices;
   size_t offset = 0;
   while (true) {
-    const auto same =
-        static_cast<size_t>(std::ranges::mismatch(before, after).in1 - before.begin());
+    const size_t same = SameAtFront(before, after);
     before.remove_prefix(same);
     after.remove_prefix(same);
     offset += same;
@@ -108,6 +105,19 @@ std::optional<CostedSplices> SplicesBetween(std::string_view before, std::string
     if (erased != inserted) result.moved_bytes += before.size() + back;
   }
   return result;
+}
+
+std::string SplicesOfPage(std::string_view before, std::string_view after) {
+  constexpr size_t kShortBytes = 128;
+  std::string best;
+  AddSplice(0, before, after, &best);
+  if (best.size() > kShortBytes && after.size() < before.size()) {
+    std::string erasures = SplicesOfErasures(before, after);
+    if (erasures.size() < best.size()) best = std::move(erasures);
+  }
+  if (best.size() <= kShortBytes) return best;
+  std::optional<CostedSplices> several = SplicesBetween(before, after, best.size() / 2);
+  return several.has_value() ? std::move(several->splices) : std::move(best);
 }
 
 bool ApplySplices(std::string_view splices, std::string* bytes, size_t from) {

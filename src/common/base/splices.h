@@ -31,6 +31,9 @@ struct CostedSplices {
 std::optional<CostedSplices> SplicesBetween(std::string_view before, std::string_view after,
                                             size_t bytes_max);
 
+// What makes `after` of `before`, by whichever of the above suits the change of a tree's page.
+std::string SplicesOfPage(std::string_view before, std::string_view after);
+
 // Offsets count from `from`. False: they do not fit, and nothing was changed.
 bool ApplySplices(std::string_view splices, std::string* bytes, size_t from = 0);
 

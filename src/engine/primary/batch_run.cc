@@ -18,6 +18,16 @@ constexpr uint32_t kMissesMax = 8;
 // When a work has grown to so many keys, the operations that have not run wait for the next one.
 constexpr size_t kGrownKeysMax = 1024;
 
+// False: no worker has prepared the change for this version of the page.
+bool TakePreparedPage(const LongRun* run, const std::string* bytes, Draft& draft) {
+  if (run == nullptr || draft.changed() || draft.record().versions.size() != 1) return false;
+  const auto edit = run->edits.find(bytes);
+  if (edit == run->edits.end() || edit->second.base != draft.record().versions.front().dot)
+    return false;
+  draft.Take(edit->second.change);
+  return true;
+}
+
 }  // namespace
 
 BatchRun::BatchRun(const Parts& parts, PrimaryWork& work, const Turn& turn)
@@ -194,8 +204,11 @@ void BatchRun::TakePages() {
       CachedRecord* entry = Find(key, db);
       if (entry != nullptr && Join(entry)) place = drafts_.size() - 1;
     }
-    if (place.has_value()) return TakePage(bytes, drafts_[*place]);
-    LocateKey(turn_.topology(), key, db, &missed_.emplace_back());
+    if (!place.has_value()) {
+      LocateKey(turn_.topology(), key, db, &missed_.emplace_back());
+    } else if (!TakePreparedPage(work_.batch.front()->long_run.get(), bytes, drafts_[*place])) {
+      TakePage(bytes, drafts_[*place]);
+    }
   });
   const auto first = std::ranges::find(work_.batch, false, &Operation::answered);
   work_.missed_by.resize(missed_.size(), first->get());

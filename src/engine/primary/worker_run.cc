@@ -24,12 +24,21 @@ void BringIntoCache(Stripe& stripe, const std::string& record_key) {
     stripe.OnLoaded(record_key, found, bytes);
 }
 
+// The loop would take too long to compare thousands of pages.
+void PrepareEdit(const Record& page, const std::string* bytes, LongRun* run) {
+  if (page.versions.size() != 1) return;
+  Draft draft(page, run->call.now_ms);
+  TakePage(bytes, draft);
+  run->edits[bytes] = {page.versions.front().dot, draft.TakeChange()};
+}
+
 void TakeResult(SharedDrafts& drafts, Stripe& stripe, LongRun* run) {
-  drafts.ForChangedPages([&](std::string_view name, uint8_t db, const std::string*) {
+  drafts.ForChangedPages([&](std::string_view name, uint8_t db, const std::string* bytes) {
     std::string record_key;
     if (LocateKey(run->view->topology(), name, db, &record_key) != run->commands->vnode) return;
     run->cached.Add(stripe.awaited(), record_key);
     BringIntoCache(stripe, record_key);
+    if (bytes != nullptr) PrepareEdit(LoadPage(stripe, record_key), bytes, run);
   });
   for (size_t i = 0; i < run->commands->keys.size(); ++i) {
     run->pages.push_back(drafts[i].pages());

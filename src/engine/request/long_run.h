@@ -7,6 +7,8 @@
 #ifndef KINDRED_REQUEST_LONG_RUN_H_
 #define KINDRED_REQUEST_LONG_RUN_H_
 
+#include <absl/container/flat_hash_map.h>
+
 #include <atomic>
 #include <cstdint>
 #include <memory>
@@ -27,6 +29,12 @@ struct LongRun {
     uint64_t flushed = 0;  // the watermark of its database
   };
 
+  // What makes a changed page of the version `base`.
+  struct PageEdit {
+    Dot base;
+    Change change;
+  };
+
   std::shared_ptr<const Commands> commands;  // without scripts
   std::vector<Input> inputs;  // their keys, then pages for which this node's copy will not do
   std::shared_ptr<const ClusterView> view;
@@ -42,7 +50,8 @@ struct LongRun {
   // By key.
   std::vector<Change> changes;
   std::vector<PageChanges> pages;
-  AwaitedKeys::Hold cached;  // the records of those pages
+  AwaitedKeys::Hold cached;                                 // the records of those pages
+  absl::flat_hash_map<const std::string*, PageEdit> edits;  // by their bytes in `pages`
 };
 
 }  // namespace kindred

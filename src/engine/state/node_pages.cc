@@ -51,11 +51,8 @@ void TakePage(const std::string* bytes, Draft& draft) {
   const ValueView* before = draft.value();
   if (before == nullptr || before->kind != Kind::kPage)
     return draft.Take(Change::Put({Kind::kPage, kNever, *bytes}));
-  std::string splices;
-  AddSplice(0, before->payload, *bytes, &splices);
+  std::string splices = SplicesOfPage(before->payload, *bytes);
   constexpr size_t kLargeSpliceBytes = 512;
-  if (splices.size() > kLargeSpliceBytes && bytes->size() < before->payload.size())
-    splices = SplicesOfErasures(before->payload, *bytes);
   // It would save little, and every node would hold both it and the page.
   if (splices.size() > std::max(kLargeSpliceBytes, bytes->size() * 2 / 3))
     return draft.Take(Change::Put({Kind::kPage, kNever, *bytes}));

@@ -17,6 +17,8 @@ constexpr size_t kPatchCostBytes = 512;
 constexpr size_t kMovedBytesPerByte = 32;
 constexpr size_t kMarkedBytesMin = 16;
 constexpr size_t kMarkersInRowMin = 16;  // on average, before the record is written whole
+constexpr size_t kPagePatchesInRow = 8;  // likewise
+constexpr size_t kPatchedPageBytesMin = 128;
 
 bool HasValueOf(size_t bytes_min, const Record& record) {
   return record.versions.size() == 1 && record.versions.front().payload.size() >= bytes_min;
@@ -24,8 +26,10 @@ bool HasValueOf(size_t bytes_min, const Record& record) {
 
 // The stored form up to the bytes of the payload, with which it ends.
 std::string HeadOf(Record record) {
+  constexpr size_t kUsualHeadBytes = 64;
   const SharedBytes payload = std::exchange(record.versions.front().payload, {});
   std::string head;
+  head.reserve(kUsualHeadBytes);
   ByteWriter out(&head);
   record.Encode(out);
   head.pop_back();  // the length of nothing
@@ -48,6 +52,14 @@ bool IsWholeDue(const Record& after, size_t patch_cost) {
   return after.Digest() % after.versions.front().payload.size() < patch_cost + kPatchCostBytes;
 }
 
+std::optional<std::string> PatchOfPage(const Record& before, const Record& after,
+                                       std::string_view splices) {
+  if (!HasValueOf(1, before) || !HasValueOf(kPatchedPageBytesMin + 2 * splices.size(), after) ||
+      after.Digest() % kPagePatchesInRow == 0)
+    return {};
+  return MakeSplicingPatch(HeadOf(before), HeadOf(after), splices);
+}
+
 // Only the directories of format 5 have documents, or such patches.
 std::optional<std::string> PatchOfDocument(const Record& before, const Record& after) {
   const SharedBytes& value = after.versions.front().payload;
@@ -61,7 +73,9 @@ std::optional<std::string> PatchOfDocument(const Record& before, const Record& a
 
 }  // namespace
 
-std::optional<std::string> PatchBetween(const Record& before, const Record& after) {
+std::optional<std::string> PatchBetween(const Record& before, const Record& after,
+                                        const Change* page_delta) {
+  if (page_delta != nullptr) return PatchOfPage(before, after, page_delta->bytes);
   if (HasValueOf(kMarkedBytesMin, after) && before.versions == after.versions)
     return PatchOfMarker(before, after);
   if (!HasValueOf(kPatchedBytesMin, before) || !HasValueOf(kPatchedBytesMin, after)) return {};

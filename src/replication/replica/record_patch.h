@@ -7,13 +7,16 @@
 #include <string>
 
 #include "causal/record.h"
+#include "value/change.h"
 
 namespace kindred {
 
 // What makes the stored form of `after` of that of `before`. Nothing: it is to be written whole.
 // That is also so now and then for a small change, as a reader of the record has to go through all
 // patches since: on average when these are as large as the record.
-std::optional<std::string> PatchBetween(const Record& before, const Record& after);
+// `page_delta`, if any, makes the page of `after` of that of `before`.
+std::optional<std::string> PatchBetween(const Record& before, const Record& after,
+                                        const Change* page_delta = nullptr);
 
 }  // namespace kindred
 

@@ -66,6 +66,12 @@ bool IsDead(const Record& record) {
                              [](const Version& v) { return v.kind == Kind::kTombstone; });
 }
 
+// Whether `logged` is the delta of a page, and `next` what its write has made.
+bool IsPageDelta(const Change& logged, const Guarded::Item& write, const Record& next) {
+  return logged.what == Change::What::kDelta && logged.kind == Kind::kPage &&
+         !next.versions.empty() && next.versions.front().dot == write.dot;
+}
+
 bool HasDocument(const Record& record) {
   return std::ranges::any_of(record.versions, [](const Version& version) {
     return version.kind == Kind::kHash || version.kind == Kind::kJson;
@@ -220,13 +226,14 @@ void Stripe::Normalize(CachedRecord& entry) {
   cache_.Resized(entry);
 }
 
-void Stripe::AddTo(Batch* batch, CachedRecord& entry, const Record& after) {
+void Stripe::AddTo(Batch* batch, CachedRecord& entry, const Record& after, const Change* delta) {
   const std::string_view key = entry.key();
   const Record& before = entry.logged != nullptr ? *entry.logged : entry.record;
   LogWhole(key, batch);
   if (after.empty() || (is_alone_ && IsDead(after))) {
     batch->Delete(Column::kRecords, key);
-  } else if (auto patch = entry.is_as_stored ? PatchBetween(before, after) : std::nullopt) {
+  } else if (auto patch = entry.is_as_stored ? PatchBetween(before, after, delta) : std::nullopt) {
+    if (delta != nullptr) RaiseFormat(kFormatOfRedis8, batch);
     batch->Patch(key, *std::move(patch));
   } else {
     PutRecord(key, after, batch);
@@ -255,12 +262,16 @@ void Stripe::MarkStale(const CachedRecord& entry, const Record& after, Batch* ba
   if (HasDocument(entry.record) || HasDocument(after)) stale_.Add(entry.key(), batch);
 }
 
+void Stripe::RaiseFormat(char format, Batch* batch) {
+  if (format <= format_) return;
+  format_ = format;
+  batch->Put(Column::kMeta, std::string(kFormatKey), {format_});
+}
+
 void Stripe::NoteCollections(uint16_t slot, const Record& before, const Record& after,
                              Batch* batch) {
   for (const Version& version : after.versions) {
-    if (format_ == kFormatOfRedis8 || FormatFor(version) <= format_) continue;
-    format_ = FormatFor(version);
-    batch->Put(Column::kMeta, std::string(kFormatKey), {format_});
+    if (format_ != kFormatOfRedis8) RaiseFormat(FormatFor(version), batch);
   }
   if (!has_collections()) return;
   const auto is_trimmed = [](const Version& v) { return HasDetachedPages(v.kind, v.payload); };
@@ -281,9 +292,9 @@ void Stripe::ChangeDigest(uint16_t slot, std::string_view key, const Record& bef
 }
 
 void Stripe::FetchForWrite(uint32_t vnode) const {
-  const std::initializer_list<const void*> members = {
-      &loads_,   &watched_, &undecided_, &logged_in_parts_, &flushed_,
-      &digests_, &kept_,    &fence_,     &is_alone_};
+  const std::initializer_list<const void*> members = {&loads_,         &watched_, &undecided_,
+                                                      &logged_deltas_, &flushed_, &digests_,
+                                                      &kept_,          &fence_,   &is_alone_};
   for (const void* member : members) Prefetch(member, 1);
   grants_.Fetch(vnode);
 }
@@ -377,7 +388,7 @@ uint64_t Stripe::LogEntry(std::span<CachedRecord* const> entries, const Undecide
   watched_.OnProposed(*group);
   const auto is_stored = [](const CachedRecord* entry) { return entry->logged == nullptr; };
   if (!std::ranges::all_of(entries, is_stored)) patches = {};
-  if (!patches.empty()) logged_in_parts_.Add(group);
+  if (!patches.empty()) logged_deltas_.Add(group, {patches.begin(), patches.end()});
   Batch batch;
   batch.Put(Column::kMeta, MetaKeyOfGroup(*group), EncodeGroup(*group, patches));
   return kept_sequence_ = store_.Commit(std::move(batch));
@@ -385,10 +396,9 @@ uint64_t Stripe::LogEntry(std::span<CachedRecord* const> entries, const Undecide
 
 // The key's stored record is about to change.
 void Stripe::LogWhole(std::string_view key, Batch* batch) {
-  if (logged_in_parts_.empty()) return;
-  for (const UndecidedGroup& group : logged_in_parts_.Of(key)) {
+  while (const UndecidedGroup group = logged_deltas_.AnyOf(key)) {
     batch->Put(Column::kMeta, MetaKeyOfGroup(*group), EncodeGroup(*group));
-    logged_in_parts_.Remove(*group);
+    logged_deltas_.Remove(*group);
   }
 }
 
@@ -404,20 +414,24 @@ void Stripe::RestoreStoredGroup(Guarded group) {
   }
   const auto whole = std::make_shared<const Guarded>(std::move(group));
   undecided_.Add(whole);
-  if (has_parts) logged_in_parts_.Add(whole);
+  if (has_parts) logged_deltas_.Add(whole, {});
 }
 
 void Stripe::ShowGroup(std::span<CachedRecord* const> entries, const Guarded& group) {
   CHECK(entries.size() == group.items.size());
   Batch batch;
   const bool is_share = batch.is_deferrable = !group.decision.empty();
+  const std::vector<Change> logged = logged_deltas_.Remove(group);
   ForgetEarlier(group, &batch);
   Forget(group, &batch);
   absl::InlinedVector<Record, 1> nexts;
+  nexts.reserve(entries.size());
   for (size_t i = 0; i < entries.size(); ++i) {
     const uint64_t flushed = flushed_[DbOf(entries[i]->key())];
     nexts.push_back(DropUpTo(Applied(entries[i]->record, group.items[i]), flushed));
-    AddTo(&batch, *entries[i], nexts.back());
+    const bool has_delta =
+        i < logged.size() && IsPageDelta(logged[i], group.items[i], nexts.back());
+    AddTo(&batch, *entries[i], nexts.back(), has_delta ? &logged[i] : nullptr);
   }
   groups_sequence_ = store_.Commit(std::move(batch));
   for (size_t i = 0; i < entries.size(); ++i) {
@@ -453,7 +467,7 @@ void Stripe::ForgetEarlier(const Guarded& group, Batch* batch) {
 
 void Stripe::Forget(const Guarded& group, Batch* batch) {
   undecided_.Remove(group);
-  logged_in_parts_.Remove(group);
+  logged_deltas_.Remove(group);
   batch->Delete(Column::kMeta, MetaKeyOfGroup(group));
 }
 

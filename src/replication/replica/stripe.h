@@ -26,6 +26,7 @@
 #include "replica/grants.h"
 #include "replica/kept_bytes.h"
 #include "replica/loads.h"
+#include "replica/logged_deltas.h"
 #include "replica/record_cache.h"
 #include "replica/stale_keys.h"
 #include "replica/undecided_groups.h"
@@ -221,8 +222,10 @@ class Stripe {
   bool Cache(std::string_view key, Found found, std::string_view bytes);
   // The same, if the cache admits it; else it is only lent. Null: it has to be loaded.
   CachedRecord* Lend(std::string_view key, Found found, std::string_view bytes);
-  // Adds that the store's record of the entry becomes `after`.
-  void AddTo(Batch* batch, CachedRecord& entry, const Record& after);
+  // Adds that the store's record of the entry becomes `after`. `delta`, if any, makes its value
+  // of the stored one.
+  void AddTo(Batch* batch, CachedRecord& entry, const Record& after, const Change* delta = nullptr);
+  void RaiseFormat(char format, Batch* batch);
   void ChangeDigest(uint16_t slot, std::string_view key, const Record& before, const Record& after,
                     Batch* batch);
   void NoteCollections(uint16_t slot, const Record& before, const Record& after, Batch* batch);
@@ -249,9 +252,7 @@ class Stripe {
   Grants grants_;
   uint64_t grants_sequence_ = 0;
   UndecidedGroups undecided_;
-  // Groups that are logged with parts. Invariant: the store has the records that these were made
-  // for.
-  UndecidedGroups logged_in_parts_;
+  LoggedDeltas logged_deltas_;
   uint64_t groups_sequence_ = 0;
   uint64_t kept_sequence_ = 0;                      // of the last batch that has logged a group
   std::array<uint64_t, kDatabases + 1> flushed_{};  // the own one's stays 0

@@ -64,5 +64,18 @@ TEST(Splices, ThoseThatDoNotFitChangeNothing) {
   EXPECT_EQ(bytes, "head:abc");
 }
 
+RC_GTEST_PROP(SplicesOfPage, MakeAPageOfAnotherAndAreShortForDistantChanges, ()) {
+  std::string bytes;
+  for (int i = 0; i < 100; ++i) bytes += std::to_string(Hash64(std::to_string(i)));
+  std::string after = bytes;
+  for (const size_t from : {1500, 800, 0})
+    after.replace(from + *rc::gen::inRange(0, 200), *rc::gen::inRange(0, 30),
+                  *rc::gen::inRange(0, 30), 'x');
+  const std::string splices = SplicesOfPage(bytes, after);
+  RC_ASSERT(splices.size() < 300u);
+  RC_ASSERT(ApplySplices(splices, &bytes));
+  RC_ASSERT(bytes == after);
+}
+
 }  // namespace
 }  // namespace kindred

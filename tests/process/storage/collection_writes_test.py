@@ -1,0 +1,71 @@
+"""How many bytes the nodes write for work on a large sorted set. That, unlike its time and the wait
+of other clients, is the same on any machine."""
+
+import pathlib
+
+from kindred import run, wait_until
+from large_collections import error_of, fill
+from snapshots import address, cluster_in, redis_in, succeeds
+
+SIZE = 60_000
+
+
+def written_bytes(servers):
+    """To files and sockets."""
+    return sum(int(pathlib.Path(f"/proc/{server.pid}/io").read_text().split()[3])
+               for server in servers)
+
+
+def bytes_of(servers, action):
+    before = written_bytes(servers)
+    action()
+    with servers[0].client() as client:
+        client("with", "w", "all", "set", "{z}behind", 1)
+    return written_bytes(servers) - before
+
+
+def check_both_trees(client, redis, *level):
+    members = redis("zrange", "z", 0, -1)
+    assert client(*level, "zrange", "z", 0, -1) == members
+    assert client(*level, "zmscore", "z", *members[::7]) == redis("zmscore", "z", *members[::7])
+
+
+def test_an_import_beyond_one_restore_writes_each_page_once(directory):
+    source = redis_in(directory, "redis")
+    cluster = cluster_in(directory, "", 1, "--proto-max-bulk-len", "1mb")
+    words = ("import", f"{source.directory}/dump.rdb", address(cluster[0]))
+    with source.client() as redis, cluster[0].client(timeout=60) as client:
+        fill(redis, "zset", "z", SIZE)
+        redis("zadd", "z", "-inf", "", "inf", "x" * 3000, -0.5, b"\xff", -0.5, "a")
+        redis("save")
+        imported = bytes_of(cluster, lambda: succeeds(*words))
+        check_both_trees(client, redis)
+        copied = bytes_of(cluster, lambda: client("copy", "z", "{z}copy"))
+        assert imported < 3 * copied, (imported, copied)
+        # As with an older release.
+        redis.pipeline([("zremrangebyrank", "z", 0, SIZE // 2), ("save",)])
+        client("acl", "setuser", "default", "-zbuild")
+        succeeds(*words)
+        check_both_trees(client, redis)
+
+
+def test_pages_that_lose_a_few_members_are_stored_as_patches_and_outlast_a_crash(directory):
+    cluster = cluster_in(directory, "", 3)
+    with redis_in(directory, "redis").client() as redis:
+        fill(redis, "zset", "z", SIZE)
+        with cluster[0].client(timeout=60) as client:
+            whole = bytes_of(cluster, lambda: client("restore", "z", 0, redis("dump", "z")))
+            removals = [("zremrangebyrank", "z", 0, SIZE // 20)] * 4
+            removed = bytes_of(cluster, lambda: [client(*words) for words in removals])
+        assert removed < whole * 0.6, (removed, whole)
+        redis.pipeline(removals)
+        for server in cluster:
+            server.kill()
+        for server in cluster.restart():
+            with server.client(timeout=60) as client:
+                wait_until(lambda: not error_of(client, "zcard", "z"))
+                check_both_trees(client, redis, "with", "r", "local")
+
+
+if __name__ == "__main__":
+    run(globals())
