@@ -24,10 +24,11 @@ sys.dont_write_bytecode = True
 from disk import head, row  # noqa: E402
 from leases import load  # noqa: E402
 from servers import Group, Peer, kindred  # noqa: E402
+from flood import flood  # noqa: E402
 
 SECONDS_MAX = 3600.0
 FULL_PACE_SECONDS = 2  # after the last client
-PARTS = ("set", "import", "backup", "refill", "clients")
+PARTS = ("set", "zset", "import", "backup", "overload", "refill", "clients")
 
 
 def seconds_of(action: Callable[[], object]) -> float:
@@ -109,6 +110,21 @@ def measure_one_set(folder: str, members: int) -> None:
     node.kill()
 
 
+def measure_sorted_set(folder: str, members: int, settings: tuple) -> None:
+    peer = start_peer(folder, "zset")
+    add_members(peer, "zadd", "sorted", members)
+    file = saved(peer)
+    cluster = kindred.Cluster(peer.directory, 3, settings).start()
+    with peer.client(timeout=SECONDS_MAX) as source, cluster[0].client(timeout=SECONDS_MAX) as client:
+        payload = source("dump", "sorted")
+        restore_s = seconds_of(lambda: client("restore", "copy", 0, payload))
+    import_s = seconds_of(lambda: tool("import", file, address(cluster[0])))
+    row(f"import of a sorted set of {members:,}", f"{import_s:.1f}",
+        f"our `RESTORE`: {restore_s:.1f}", f"{import_s / restore_s:.1f}")
+    for server in (peer, *cluster):
+        server.kill()
+
+
 def begin_refill(cluster: kindred.Cluster) -> None:
     cluster[2].kill()
     shutil.rmtree(cluster[2].directory)
@@ -184,6 +200,8 @@ def measure(folder: str, options: argparse.Namespace) -> None:
         measure_one_set(folder, min(options.keys, 200_000))
     threads = max(1, (os.cpu_count() or 1) // 3)
     cache = ("--cache-bytes", options.cache_bytes) if options.cache_bytes else ()
+    if "zset" in options.only:
+        measure_sorted_set(folder, min(options.keys, 1_000_000), ("--threads", threads, *cache))
     cluster = kindred.Cluster(folder, 3, ("--threads", threads, *cache)).start()
     compare("import", seconds_of(lambda: tool("import", file, address(cluster[0]))), load_s, "load")
     if "backup" in options.only:
@@ -202,6 +220,13 @@ def measure(folder: str, options: argparse.Namespace) -> None:
         cluster.stop()
         cluster.restart()
         compare("refill after a restart of all", refill_seconds(cluster), sync_s, "full sync")
+    if "overload" in options.only:
+        time.sleep(FULL_PACE_SECONDS)
+        idle_s = seconds_of(lambda: backup(cluster, folder, "--full"))
+        with flood(cluster[0], "set", 200, 16):
+            time.sleep(FULL_PACE_SECONDS)
+            compare("backup under overload", seconds_of(lambda: backup(cluster, folder, "--full")),
+                    idle_s, "ours without clients")
     if client_rows:
         head(*client_rows[0])
         for cells in client_rows[1:]:
