@@ -37,7 +37,9 @@ void Node::AnswerLink(LinkId link, Answered&& answered, const Turn& turn) {
 void Node::OnAskFrame(Peer from, LinkId link, const AskFrame& frame, const Turn& turn) {
   const std::vector<std::string_view> keys = AskedKeys(frame);
   if (!std::ranges::all_of(keys, IsRecordKey)) return;
+  constexpr size_t kUsualRecordBytes = 160;
   std::string told;
+  told.reserve(keys.size() * kUsualRecordBytes);
   const auto try_tell = [&](size_t i) {
     const uint32_t vnode = turn.view->VnodeOfRecordKey(keys[i]);
     Stripe& stripe = shared_.stripes().OfVnode(vnode);

@@ -49,6 +49,10 @@ bool ReadFrames::TryAdd(const Request& request, uint64_t id, const Turn& turn) {
     (*last)->deadline_ms = request.deadline_ms;
     (*last)->level = request.consistency->read;
     (*last)->view = std::move(view);
+    constexpr size_t kUsualReads = 16, kUsualReadBytes = 48;
+    (*last)->entries.reserve(kUsualReads);
+    (*last)->bytes.reserve(kUsualReads * kUsualReadBytes);
+    (*last)->keys.reserve(kUsualReads * kUsualReadBytes);
   }
   (*last)->Add(request, id, nullptr);
   ByteWriter(&(*last)->keys).Bytes(key_);
