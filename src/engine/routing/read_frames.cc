@@ -66,9 +66,11 @@ void ReadFrames::EndTurn(const Turn& turn) {
     Frame& frame = *open_.back();
     frame.id = parts_.ids.Next(frame.entries.size());
     frame.sent_ms = turn.now_ms;
-    turn.SendFrame(frame.primary, turn.loop,
-                   AskFrame{KeyReader::FirstQuestion(frame.id), frame.view->dealt_epoch(),
-                            std::move(frame.keys)});
+    if (turn.view->link_up(frame.primary)) {
+      turn.SendFrame(frame.primary, turn.loop,
+                     AskFrame{KeyReader::FirstQuestion(frame.id), frame.view->dealt_epoch(),
+                              std::move(frame.keys)});
+    }
     sent_.try_emplace(sent_.end(), frame.id, std::move(open_.back()));
   }
 }

@@ -16,6 +16,7 @@ class ReadFramesTest : public NodeFixture {
   void SetUp() override {
     keeps_frames_ = true;
     settings_.unknown_peer_version = kMessageVersion;
+    settings_.lease_ms = 60;
     Start(5);
     const Topology& topology = node_->view().topology();
     while (node_->view().IsReplica(topology.VnodeOf(topology.SlotOf(tag_)))) tag_.insert(1, "x");
