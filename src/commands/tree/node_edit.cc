@@ -57,20 +57,57 @@ std::string EditLeafEntries(PageSet& pages, std::string_view entries, const Node
   return std::move(edited.append(before).append(edit.entries).append(in.rest()));
 }
 
+// The child in which an edit begins.
+struct FirstChild {
+  NodeEntry link;
+  size_t index = 0;
+  uint64_t begin = 0;  // rank
+};
+
+FirstChild FirstChildOf(std::string_view node, const NodeEdit& edit) {
+  EntryReader in(EntriesOf(node));
+  FirstChild child{in.Next()};
+  for (; !in.AtEnd() && child.begin + child.link.link().size <= edit.from; ++child.index) {
+    child.begin += child.link.link().size;
+    child.link = in.Next();
+  }
+  return child;
+}
+
+// The usual edit leaves one child in one page, with its last key. So neither its entries nor the
+// other links have to be parsed.
+std::string ReplaceChild(PageSet& pages, std::string_view node, const NodeEntry& child,
+                         std::string_view entries, const NodeEdit& edit) {
+  const PageLink before = child.link();
+  pages.Free(before.number, pages.Read(before).size());
+  PageLink after = pages.Write(before.number, MakeNode(LevelOf(node) - 1, entries));
+  after.size = before.size - (edit.to - edit.from) + ParseEntries(edit.entries).size();
+  std::string edited;
+  edited.reserve(node.size());
+  edited.append(EntriesOf(node).begin(), child.bytes.begin());
+  AppendLink(child.key, after, &edited);
+  return std::move(edited.append(child.bytes.end(), node.end()));
+}
+
 std::string EditInnerEntries(PageSet& pages, std::string_view node, const NodeEdit& edit) {
   const uint8_t level = LevelOf(node);
-  const NodeEntries links = ParseEntries(EntriesOf(node));
-  if (links.empty()) FailAsDamaged();
-  size_t first = 0;
-  uint64_t begin = 0;
-  for (; first + 1 < links.size() && begin + links[first].link().size <= edit.from; ++first)
-    begin += links[first].link().size;
+  auto [child, first, begin] = FirstChildOf(node, edit);
 
   // The children from `first` up to `end` are replaced by pages of `run`.
   std::string run;
   size_t end = first;
+  if (edit.to < begin + child.link().size) {
+    run = EditEntries(
+        pages, ChildOf(pages, child, level),
+        {edit.from - begin, edit.to - begin, edit.entries, edit.frees_values, edit.detached});
+    if (run.size() >= pages.page_bytes() / kSparseDivisor && run.size() <= pages.page_bytes())
+      return ReplaceChild(pages, node, child, run, edit);
+    begin += child.link().size;
+    ++end;
+  }
+  const NodeEntries links = ParseEntries(EntriesOf(node));
   size_t detached_end = 0, detached = 0;  // so many children before that one
-  do {
+  while (end == first || (begin < edit.to && end < links.size())) {
     const uint64_t size = links[end].link().size;
     const NodeEdit its{std::max(edit.from, begin) - begin, std::min(edit.to - begin, size),
                        end == first ? edit.entries : "", edit.frees_values, edit.detached};
@@ -82,7 +119,7 @@ std::string EditInnerEntries(PageSet& pages, std::string_view node, const NodeEd
       run += EditEntries(pages, ChildOf(pages, links[end++], level), its);
     }
     begin += size;
-  } while (begin < edit.to && end < links.size());
+  }
   if (!run.empty() && run.size() < pages.page_bytes() / kSparseDivisor) {
     if (end < links.size()) {
       run += EntriesOf(ChildOf(pages, links[end++], level));
