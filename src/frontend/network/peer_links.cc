@@ -33,6 +33,14 @@ void Touch(std::vector<Name>& touched, Name name) {
   if (std::find(touched.begin(), touched.end(), name) == touched.end()) touched.push_back(name);
 }
 
+// Deltas of thousands of pages are short, but hold up each replica as a large value does. A node
+// that took that for silence would fail over, and conclude the group by writing all its pages
+// whole.
+size_t WorkBytesOf(const Guarded& write) {
+  constexpr size_t kWorkBytesPerKey = 512;
+  return write.items.size() * kWorkBytesPerKey;
+}
+
 }  // namespace
 
 PeerLinks::PeerLinks(LoopHost& loop, const HandshakeSettings& settings, uint32_t lane,
@@ -335,6 +343,7 @@ void PeerLinks::Send(Peer to, Message&& message) {
 
 void PeerLinks::SendNow(Dialed& dialed, const Message& message) {
   if (!dialed.demand.Lets(message, uv_now(loop_.uv()))) return;
+  if (const Guarded* write = message.GetIf<Guarded>()) OnMoving(WorkBytesOf(*write));
   dialed.link->Send(message, StreamOf(message, loop_.shared().commands(), loop_.shared().stripes(),
                                       loop_.node().view().topology()));
 }

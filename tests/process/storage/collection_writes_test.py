@@ -2,8 +2,9 @@
 of other clients, is the same on any machine."""
 
 import pathlib
+import threading
 
-from kindred import run, wait_until
+from kindred import info, run, wait_until
 from large_collections import error_of, fill
 from snapshots import address, cluster_in, redis_in, succeeds
 
@@ -65,6 +66,20 @@ def test_pages_that_lose_a_few_members_are_stored_as_patches_and_outlast_a_crash
             with server.client(timeout=60) as client:
                 wait_until(lambda: not error_of(client, "zcard", "z"))
                 check_both_trees(client, redis, "with", "r", "local")
+
+
+def test_a_node_that_is_held_up_by_a_large_write_is_not_failed_over(directory):
+    """Its successor would write all pages again, and whole."""
+    cluster = cluster_in(directory, "", 3, "--collection-page-bytes", 128)
+    with cluster[0].client(timeout=60) as client, redis_in(directory, "redis").client() as redis:
+        fill(redis, "set", "s", SIZE)
+        client("restore", "s", 0, redis("dump", "s"))
+        client("spop", "s", SIZE // 4)
+        retried = info(cluster[0], "kindred")["retried_writes"]
+        cluster[1].pause()
+        threading.Timer(0.4, cluster[1].resume).start()
+        assert client.pipeline([("incr", f"other:{n}") for n in range(30)]) == [1] * 30
+        assert info(cluster[0], "kindred")["retried_writes"] == retried
 
 
 if __name__ == "__main__":
