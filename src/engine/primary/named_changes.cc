@@ -71,11 +71,24 @@ bool NameChanges(const PrimaryParts& parts, const BaseRecords& base, std::vector
   };
   bool in_parts = false;
   for (size_t i = 0; i < changes.size(); ++i) in_parts = in_parts || travels_in_part(i);
+  // All dots come first: the grant may run out while the values of a large group are completed.
+  const auto is_changed = [&](size_t i) {
+    return !changes.empty() && changes[i].what != Change::What::kNone;
+  };
+  const bool names_all = changes.empty() || (!alone && parts.settings.rules.mark_reads);
+  message.items.reserve(base.size());
   for (size_t i = 0; i < base.size(); ++i) {
-    const bool changed = !changes.empty() && changes[i].what != Change::What::kNone;
-    const bool needs_no_dot = alone || !parts.settings.rules.mark_reads;
-    if (needs_no_dot && !changed && !changes.empty()) continue;
-    Guarded::Item item;
+    if (!names_all && !is_changed(i)) continue;
+    if (NameItem(parts, base, i, until, now_ms, &message.items.emplace_back())) continue;
+    message.items.pop_back();
+    for (const Guarded::Item& unused : message.items) clock.Settle(unused.dot.time, false, 0);
+    return false;
+  }
+  if (in_parts) patches.reserve(message.items.size());
+  for (size_t i = 0; i < base.size(); ++i) {
+    const bool changed = is_changed(i);
+    if (!names_all && !changed) continue;
+    Guarded::Item& item = message.items[entries.size()];
     if (!changed && (alone || base.Differs(i) || !may_mark(i))) TakeAsItIs(base[i], &item);
     item.guarded = !alone;
     if (in_parts) patches.push_back(changed ? changes[i] : item.change);
@@ -84,13 +97,8 @@ bool NameChanges(const PrimaryParts& parts, const BaseRecords& base, std::vector
     CHECK(fits);
     if (changed && !alone) KeepEdits(base[i], !base.Differs(i), &item);
     if (in_parts && base.Differs(i)) patches.back() = item.change;
-    if (!NameItem(parts, base, i, until, now_ms, &item)) {
-      for (const Guarded::Item& unused : message.items) clock.Settle(unused.dot.time, false, 0);
-      return false;
-    }
     if (!item.is_marker() && (i < kLinkedPagesMax || !IsPageKey(item.key)))
       history.links.push_back(LinkOf(item, base, i, parts.settings.rules));
-    message.items.push_back(std::move(item));
     entries.push_back(base.entries()[i]);
   }
   return true;

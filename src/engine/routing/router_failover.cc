@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "base/number.h"
 #include "routing/router.h"
 
 namespace kindred {
@@ -11,9 +12,21 @@ namespace {
 constexpr size_t kQuickKeysMax = 256;
 constexpr size_t kQuickBytesMax = size_t{256} << 10;
 
+// It may change most pages of a large collection, however short it is.
+bool MayRemoveMany(const Commands::Command& command) {
+  constexpr int64_t kQuickPopsMax = 4096;
+  const std::string_view name = command.row->name;
+  const Args args = command.args.args();
+  const bool pops = name == "spop" || name == "zmpop" || name.starts_with("zpop");
+  return name.starts_with("zremrange") ||
+         (pops && args.size() > 2 && ParseInt64(args.back()).value_or(0) > kQuickPopsMax);
+}
+
 bool MayTakeLong(const Commands& commands) {
-  const bool copies = commands.list.size() == 1 && MakesCollection(*commands.list.front().row);
-  return copies || commands.keys.size() > kQuickKeysMax ||
+  const bool writes_many_pages =
+      commands.list.size() == 1 &&
+      (MakesCollection(*commands.list.front().row) || MayRemoveMany(commands.list.front()));
+  return writes_many_pages || commands.keys.size() > kQuickKeysMax ||
          commands.ArgumentBytes() > kQuickBytesMax;
 }
 
