@@ -14,10 +14,10 @@
 #include <optional>
 #include <vector>
 
+#include "cache/awaited_keys.h"
 #include "coordinator/computation.h"
 #include "coordinator/coordinator_parts.h"
 #include "loop/held_records.h"
-#include "replica/awaited_keys.h"
 #include "state/stripe_locks.h"
 
 namespace kindred {

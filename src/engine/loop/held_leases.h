@@ -19,10 +19,10 @@
 #include <optional>
 #include <vector>
 
+#include "cache/record_cache.h"
 #include "message/outbox.h"
 #include "message/record_messages.h"
 #include "replica/leases.h"
-#include "replica/record_cache.h"
 #include "replica/stripe.h"
 #include "request/operation.h"
 #include "request/settings.h"

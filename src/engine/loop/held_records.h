@@ -6,7 +6,7 @@
 
 #include <utility>
 
-#include "replica/record_cache.h"
+#include "cache/record_cache.h"
 
 namespace kindred {
 

@@ -16,8 +16,8 @@
 #include <utility>
 #include <vector>
 
+#include "cache/awaited_keys.h"
 #include "loop/held_records.h"
-#include "replica/awaited_keys.h"
 #include "replica/replica.h"
 #include "request/turn.h"
 #include "state/dot_clock.h"

@@ -24,11 +24,11 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "cache/key_uses.h"
 #include "loop/waits.h"
 #include "maintenance/kept_counter.h"
 #include "maintenance/victims.h"
 #include "message/keyspace_messages.h"
-#include "replica/key_uses.h"
 #include "request/operation.h"
 #include "routing/frame_router.h"
 #include "routing/own_copy.h"

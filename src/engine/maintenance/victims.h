@@ -16,9 +16,9 @@
 #include <string_view>
 #include <vector>
 
+#include "cache/key_uses.h"
 #include "loop/paced_walk.h"
 #include "loop/waits.h"
-#include "replica/key_uses.h"
 #include "request/operation.h"
 #include "state/eviction.h"
 #include "state/flush_watermarks.h"

@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-#include "replica/awaited_keys.h"
+#include "cache/awaited_keys.h"
 #include "request/cluster_view.h"
 #include "request/commands.h"
 #include "request/run_choices.h"

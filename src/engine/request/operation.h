@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "cache/record_cache.h"
 #include "history/history_entry.h"
-#include "replica/record_cache.h"
 #include "replica/undecided_groups.h"
 #include "request/job.h"
 #include "request/long_run.h"

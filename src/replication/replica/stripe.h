@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
+#include "cache/record_cache.h"
 #include "causal/record.h"
 #include "merkle/slot_digests.h"
 #include "message/record_messages.h"
@@ -27,7 +28,6 @@
 #include "replica/kept_bytes.h"
 #include "replica/loads.h"
 #include "replica/logged_deltas.h"
-#include "replica/record_cache.h"
 #include "replica/stale_keys.h"
 #include "replica/undecided_groups.h"
 #include "replica/watched_keys.h"

@@ -1,5 +1,5 @@
 // Entries of the cache that are packed: what comes back, and what they take.
-#include "replica/packed_record.h"
+#include "cache/packed_record.h"
 
 #include <gtest/gtest.h>
 #include <malloc.h>
@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/random.h"
-#include "replica/record_cache.h"
+#include "cache/record_cache.h"
 #include "tests/unit/replication/replica/stripe_fixture.h"
 
 namespace kindred {

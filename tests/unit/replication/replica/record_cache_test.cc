@@ -1,4 +1,4 @@
-#include "replica/record_cache.h"
+#include "cache/record_cache.h"
 
 #include <gtest/gtest.h>
 

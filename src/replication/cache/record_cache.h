@@ -4,7 +4,7 @@
 // change is not durable yet, or that somebody holds on to, stays. An entry for a key that does not
 // exist is an empty record.
 //
-// Entries are *open*, as those want them who work on them, or *packed* (replica/packed_record.h),
+// Entries are *open*, as those want them who work on them, or *packed* (cache/packed_record.h),
 // which takes less than half of the memory. Who finds an entry has it opened. So that most are
 // packed there is a bound for open ones: beyond it those are packed again that nobody has used for
 // longest, roughly ("second chance"): a use only leaves a mark, and who has one is passed over,
@@ -15,8 +15,8 @@
 // in the order of hashes, which is as good as any and takes no memory.
 //
 // Part of a stripe; guarded by its lock.
-#ifndef KINDRED_REPLICA_RECORD_CACHE_H_
-#define KINDRED_REPLICA_RECORD_CACHE_H_
+#ifndef KINDRED_CACHE_RECORD_CACHE_H_
+#define KINDRED_CACHE_RECORD_CACHE_H_
 
 #include <algorithm>
 #include <atomic>
@@ -26,12 +26,12 @@
 #include <string_view>
 
 #include "base/frequency_sketch.h"
+#include "cache/awaited_keys.h"
+#include "cache/cached_record.h"
+#include "cache/entry_table.h"
+#include "cache/key_uses.h"
+#include "cache/packed_record.h"
 #include "causal/record.h"
-#include "replica/awaited_keys.h"
-#include "replica/cached_record.h"
-#include "replica/entry_table.h"
-#include "replica/key_uses.h"
-#include "replica/packed_record.h"
 
 namespace kindred {
 
@@ -193,4 +193,4 @@ class RecordCache {
 
 }  // namespace kindred
 
-#endif  // KINDRED_REPLICA_RECORD_CACHE_H_
+#endif  // KINDRED_CACHE_RECORD_CACHE_H_

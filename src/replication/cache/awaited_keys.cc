@@ -1,4 +1,4 @@
-#include "replica/awaited_keys.h"
+#include "cache/awaited_keys.h"
 
 #include "base/hash.h"
 

@@ -3,8 +3,8 @@
 // would evict each other for ever. Keys are known by their hashes, so a collision keeps one more.
 //
 // Threads: any. It has its own lock, under which no other is taken.
-#ifndef KINDRED_REPLICA_AWAITED_KEYS_H_
-#define KINDRED_REPLICA_AWAITED_KEYS_H_
+#ifndef KINDRED_CACHE_AWAITED_KEYS_H_
+#define KINDRED_CACHE_AWAITED_KEYS_H_
 
 #include <atomic>
 #include <cstdint>
@@ -44,4 +44,4 @@ class AwaitedKeys {
 
 }  // namespace kindred
 
-#endif  // KINDRED_REPLICA_AWAITED_KEYS_H_
+#endif  // KINDRED_CACHE_AWAITED_KEYS_H_

@@ -1,4 +1,4 @@
-#include "replica/key_uses.h"
+#include "cache/key_uses.h"
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 // The compact form of an idle cached record: its key, versions and metadata in one allocation. With
 // a key of 16 bytes and a value of 100 it takes 160 bytes, where the unpacked form
-// (replica/cached_record.h) takes 368.
+// (cache/cached_record.h) takes 368.
 //
 //   packed := header key record
 //   record := actor:u64 time:u64 [expires_ms:u64] payload    one version, which is all it has seen
@@ -9,8 +9,8 @@
 // It lies in memory only, and its numbers are those of the machine.
 //
 // Owned by a stripe; guarded by its lock.
-#ifndef KINDRED_REPLICA_PACKED_RECORD_H_
-#define KINDRED_REPLICA_PACKED_RECORD_H_
+#ifndef KINDRED_CACHE_PACKED_RECORD_H_
+#define KINDRED_CACHE_PACKED_RECORD_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -18,7 +18,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
-#include "replica/cached_record.h"
+#include "cache/cached_record.h"
 
 namespace kindred {
 
@@ -81,4 +81,4 @@ static_assert(sizeof(PackedRecord) == 21);
 
 }  // namespace kindred
 
-#endif  // KINDRED_REPLICA_PACKED_RECORD_H_
+#endif  // KINDRED_CACHE_PACKED_RECORD_H_

@@ -6,8 +6,8 @@
 // else, so an iteration can resume after insertions and removals.
 //
 // A plain value; it owns nothing.
-#ifndef KINDRED_REPLICA_ENTRY_TABLE_H_
-#define KINDRED_REPLICA_ENTRY_TABLE_H_
+#ifndef KINDRED_CACHE_ENTRY_TABLE_H_
+#define KINDRED_CACHE_ENTRY_TABLE_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -64,4 +64,4 @@ class EntryTable {
 
 }  // namespace kindred
 
-#endif  // KINDRED_REPLICA_ENTRY_TABLE_H_
+#endif  // KINDRED_CACHE_ENTRY_TABLE_H_

@@ -10,8 +10,8 @@
 // been used recently, and is worth 0.
 //
 // Owned by a stripe; guarded by its lock.
-#ifndef KINDRED_REPLICA_KEY_USES_H_
-#define KINDRED_REPLICA_KEY_USES_H_
+#ifndef KINDRED_CACHE_KEY_USES_H_
+#define KINDRED_CACHE_KEY_USES_H_
 
 #include <cstdint>
 
@@ -52,4 +52,4 @@ class KeyUses {
 
 }  // namespace kindred
 
-#endif  // KINDRED_REPLICA_KEY_USES_H_
+#endif  // KINDRED_CACHE_KEY_USES_H_

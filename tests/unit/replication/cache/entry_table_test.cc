@@ -1,4 +1,4 @@
-#include "replica/entry_table.h"
+#include "cache/entry_table.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "replica/packed_record.h"
+#include "cache/packed_record.h"
 
 #include <algorithm>
 #include <cstring>

@@ -1,17 +1,17 @@
 // The unpacked form of a cached record, for one that is in use or was recently
-// (replica/record_cache.h).
+// (cache/record_cache.h).
 //
 // Owned by a stripe; guarded by its lock.
-#ifndef KINDRED_REPLICA_CACHED_RECORD_H_
-#define KINDRED_REPLICA_CACHED_RECORD_H_
+#ifndef KINDRED_CACHE_CACHED_RECORD_H_
+#define KINDRED_CACHE_CACHED_RECORD_H_
 
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
 
 #include "absl/container/inlined_vector.h"
+#include "cache/key_uses.h"
 #include "causal/record.h"
-#include "replica/key_uses.h"
 
 namespace kindred {
 
@@ -70,4 +70,4 @@ struct CachedRecords : absl::InlinedVector<CachedRecord*, 1> {};
 
 }  // namespace kindred
 
-#endif  // KINDRED_REPLICA_CACHED_RECORD_H_
+#endif  // KINDRED_CACHE_CACHED_RECORD_H_
