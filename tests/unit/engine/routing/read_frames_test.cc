@@ -86,7 +86,7 @@ TEST_F(ReadFramesTest, ASlowReplicaIsHedgedAndItsLateAnswerCounts) {
 }
 
 TEST_F(ReadFramesTest, ALostLinkSendsAllReadsElsewhereAtOnce) {
-  Read("type");
+  Read("get");
   node_->OnLinkDown(replica_, now_ms_);
   EXPECT_EQ(AsksOfOthers(), 3u);
 }
