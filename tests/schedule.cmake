@@ -32,6 +32,7 @@ set(KINDRED_LONG
   clock:*nor_does_it*,*one_clock_ahead*
   collection_faults:*death_of_each*,*while_another_leaves,*just_before_a_crash
   collection_keyspace:*do_not_hold_up*
+  collection_writes:*held_up*
   collections:*one_node_with_tiny*,*three_nodes,*only_some_of*
   console:*a_repair_shows*,*a_joining_node*
   convergence:*after_a_leave,*after_a_join,*primary_has_died,*catches_up*,*frequent_comparisons

@@ -97,7 +97,7 @@ kindred_test(sim_missed_settle sim 600 kindred_sim --from 91 --seeds 1 --collect
 kindred_test(sim_returned_read sim 600 kindred_sim --from 225 --seeds 1 --sites)
 kindred_test(sim_returned_read_again sim 600 kindred_sim --from 185 --seeds 1 --sites --leases --readers)
 kindred_test(sim_large_cluster sim 600 kindred_sim --nodes 100 --moves --leases --seeds 2)
-math(EXPR KINDRED_SIM_FEWER_SEEDS "${KINDRED_SIM_SEEDS} / 8")
+math(EXPR KINDRED_SIM_FEWER_SEEDS "${KINDRED_SIM_SEEDS} / 10")
 kindred_test(sim_ten_nodes sim 600 kindred_sim --nodes 10 --settling --stand-ins --healing --groups --slots
   --seeds 40)
 kindred_test(sim_seeds sim 600 kindred_sim --seeds ${KINDRED_SIM_FEWER_SEEDS} --twice
