@@ -55,7 +55,7 @@ TEST(GatheringBudget, BoundsTheTimeThatIsWaitedInVain) {
   };
   EXPECT_EQ(gatherings_in_ten_seconds(microseconds(50)), 5000);
   EXPECT_NEAR(gatherings_in_ten_seconds(microseconds(1000)), 400, 5);
-EXPECT_EQ(gatherings_in_ten_seconds(microseconds(1000), 5), 5000) << "the others have paid";
+  EXPECT_EQ(gatherings_in_ten_seconds(microseconds(1000), 5), 5000) << "the others have paid";
 }
 
 }  // namespace

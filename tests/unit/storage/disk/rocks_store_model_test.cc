@@ -103,8 +103,8 @@ class RocksStoreModel : public testing::TestWithParam<uint64_t> {
       Expect("LoadAll", keys[i], is_there ? Found::kFound : Found::kMissing, values[i]);
     }
     std::string value;
- if (random_.Chance(0.5)) store_->RenewReadBudget();
- for (const std::string& key : keys) {
+    if (random_.Chance(0.5)) store_->RenewReadBudget();
+    for (const std::string& key : keys) {
       Expect("Get", key, store_->Get(Column::kRecords, key, &value), value);
     }
     Expect("Load", keys[0], store_->Load(Column::kRecords, keys[0], &value), value);

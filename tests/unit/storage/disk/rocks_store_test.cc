@@ -166,7 +166,9 @@ TEST_F(RocksStoreTest, WhatTheCacheDoesNotHoldIsNotInMemory) {
   Reopen();  // replays the log into a file that nobody has read yet
   std::string value;
   // A thread without a read budget does not ask the page cache.
-std::thread([&] { EXPECT_EQ(store_->Get(Column::kRecords, "k500", &value), Found::kNotInMemory); }).join();
+  std::thread([&] {
+    EXPECT_EQ(store_->Get(Column::kRecords, "k500", &value), Found::kNotInMemory);
+  }).join();
   EXPECT_EQ(store_->Load(Column::kRecords, "k500", &value), Found::kFound);
   EXPECT_EQ(store_->Get(Column::kRecords, "k500", &value), Found::kFound);
 }

@@ -1,9 +1,12 @@
 #include "rocks/compression_choice.h"
+
+#include <gtest/gtest.h>
+
 #include <string>
-#include "tests/fixtures/database_fixture.h"
+
 #include "base/random.h"
 #include "rocks/rocks_options.h"
-#include <gtest/gtest.h>
+#include "tests/fixtures/database_fixture.h"
 
 namespace kindred {
 

@@ -1,9 +1,12 @@
 #include "rocks/page_cache_reads.h"
-#include <string>
-#include "tests/fixtures/database_fixture.h"
-#include "base/random.h"
-#include "base/bytes.h"
+
 #include <gtest/gtest.h>
+
+#include <string>
+
+#include "base/bytes.h"
+#include "base/random.h"
+#include "tests/fixtures/database_fixture.h"
 
 namespace kindred {
 

@@ -1,4 +1,5 @@
 #include "rocks/record_tables.h"
+
 #include <gtest/gtest.h>
 #include <rocksdb/cache.h>
 #include <rocksdb/version.h>
@@ -7,6 +8,7 @@
 #endif
 
 #include <string>
+
 #include "tests/fixtures/database_fixture.h"
 
 namespace kindred {
@@ -36,7 +38,8 @@ TEST_F(RecordTablesTest, AreWholeUntilTheCacheHasNoRoomToPinMore) {
 
 TEST_F(RecordTablesTest, PassForBlockBasedTables) {
   uint64_t bytes = 0;
-  EXPECT_TRUE(database_.db->GetIntProperty(records_, rocksdb::DB::Properties::kBlockCacheUsage, &bytes));
+  EXPECT_TRUE(
+      database_.db->GetIntProperty(records_, rocksdb::DB::Properties::kBlockCacheUsage, &bytes));
   EXPECT_NE(database_.db->GetOptions(records_).periodic_compaction_seconds, 0u);
 }
 
