@@ -57,7 +57,8 @@ struct OpeningStep {
 IOStatus StatusOfErrno(const char* action, const std::string& path) {
   const int error = errno;
   const std::string what = action + path, why = std::generic_category().message(error);
-  return error == ENOENT ? IOStatus::PathNotFound(what, why) : IOStatus::IOError(what, why);
+  if (error == ENOENT) return IOStatus::PathNotFound(what, why);
+  return IOStatus::IOError(what, why);
 }
 
 }  // namespace
