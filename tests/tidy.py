@@ -28,6 +28,8 @@ import time
 from pathlib import Path
 
 FIRST_RELEASE = "274757f"
+# Its files that have changed both their folder and too much for git to follow them.
+MOVED = {"cache/record_cache.cc", "cache/record_cache.h"}
 BUILD = Path("build-lint")
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "kindred-tidy")
 SCRIPT = Path(__file__).resolve()
@@ -59,6 +61,7 @@ def read_files():
 def new_files(files):
     """Those that the first release has neither by content nor by their short name."""
     old = set(map(short_name, git("ls-tree", "-r", "--name-only", FIRST_RELEASE, "src", "tests")))
+    old |= MOVED
     moved = set(git("diff", "--find-renames", "-l0", "--diff-filter=R", "--name-only",
                     FIRST_RELEASE, "--", "*.h", "*.cc"))
     return {file for file in files if file not in moved and short_name(file) not in old}
