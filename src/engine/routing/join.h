@@ -17,7 +17,8 @@ namespace kindred {
 
 class JoinState {
  public:
-  JoinState(Join join, size_t parts) : join_(join), replies_(parts), left_(parts) {}
+  JoinState(Join join, size_t parts)
+      : join_(join), replies_(join == Join::kArray ? parts : 0), left_(parts) {}
 
   // The reply of part `index`, RESP bytes. REQUIRES: each part once.
   void Add(size_t index, Outcome outcome, uint64_t after, std::string bytes,
@@ -25,8 +26,13 @@ class JoinState {
     if (bytes.starts_with('-') && index < first_error_) {
       first_error_ = index;
       failure_ = failure;
+      error_ = std::move(bytes);
+    } else if (join_ == Join::kArray) {
+      replies_[index] = std::move(bytes);
+    } else if (!bytes.starts_with('-')) {
+      replies_.push_back(std::move(bytes));
+      if (replies_.size() == kUnjoinedMax) replies_ = {JoinReplies(join_, replies_, 2)};
     }
-    replies_[index] = std::move(bytes);
     after_ = std::max(after_, after);
     has_run_ = has_run_ || outcome != Outcome::kRefused;
     outcome_ = std::max(outcome_, outcome);
@@ -45,16 +51,20 @@ class JoinState {
   // The first error, where there is one. REQUIRES: Complete()
   std::string Reply(int protocol) const {
     CHECK(Complete());
-    return JoinReplies(join_, replies_, protocol);
+    return error_.empty() ? JoinReplies(join_, replies_, protocol) : error_;
   }
 
  private:
+  // Sums and OKs are joined as they come, so their memory does not grow with the keys.
+  static constexpr size_t kUnjoinedMax = 256;
+
   Join join_;
   std::vector<std::string> replies_;
   size_t left_;
   uint64_t after_ = 0;
   Outcome outcome_ = Outcome::kDone;
   size_t first_error_ = SIZE_MAX;
+  std::string error_;
   Failure failure_;
   bool has_run_ = false;
 };

@@ -23,6 +23,13 @@ TEST(JoinState, JoinsAsTheRowSays) {
   EXPECT_EQ(Joined(Join::kAllOk, {"+OK\r\n", "+OK\r\n"}), "+OK\r\n");
 }
 
+TEST(JoinState, ManyPartsAllCountAndHideNoError) {
+  std::vector<std::string> replies(1000, ":1\r\n");
+  EXPECT_EQ(Joined(Join::kSum, replies), ":1000\r\n");
+  replies[300] = kLost;
+  EXPECT_EQ(Joined(Join::kSum, replies), kLost);
+}
+
 TEST(JoinState, TheFirstErrorIsTheReply) {
   EXPECT_EQ(Joined(Join::kSum, {":1\r\n", kLost, "-ERR later\r\n"}), kLost);
   EXPECT_EQ(Joined(Join::kArray, {"$1\r\na\r\n", kLost}), kLost);
