@@ -26,7 +26,7 @@ set(KINDRED_LONG
   redis_compat_cluster_map_changes:*other_libraries*
   redis_compat_queues:*laravel*,*sidekiq,*rq,*celery
   redis_compat_search:*redisvl_and*
-  atomic:*ten_minutes*,*large_trans*,*without_a_majority*,*16_mib*
+  atomic:*ten_minutes*,*in_doubt*,*large_trans*,*without_a_majority*,*16_mib*
   backup:*when_nodes_die,*under_writes
   batches:*contention_is*
   clock:*nor_does_it*,*one_clock_ahead*

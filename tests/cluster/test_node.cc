@@ -39,7 +39,9 @@ void TestNode::Start(uint64_t now_ms) {
   shared_ = std::make_unique<Shared>(settings_, store_, booted->identity, *outside_.commands);
   if (outside_.steady_us) shared_->leases().BeginAt(outside_.steady_us());
   LookAtWallClock(now_ms);
-  node_ = std::make_unique<Node>(*shared_, 0, random_.Next());
+  loops_ = std::vector<Loop>(settings_.loops);
+  for (uint32_t i = 0; i < settings_.loops; ++i)
+    loops_[i].node = std::make_unique<Node>(*shared_, i, random_.Next());
 }
 
 void TestNode::Install(const Topology& topology) {
@@ -49,13 +51,20 @@ void TestNode::Install(const Topology& topology) {
 
 void TestNode::Crash() {
   store_.Crash(random_);
-  node_.reset();
+  loops_.clear();
   shared_.reset();
-  gated_.clear();
-  done_.clear();
-  loads_.clear();
-  scans_.clear();
-  tasks_.clear();
+}
+
+size_t TestNode::pending() const {
+  size_t jobs = 0;
+  for (const Loop& loop : loops_) jobs += loop.node->pending() + loop.inbox.size();
+  return jobs;
+}
+
+TestNode::Loop& TestNode::Arrive(uint64_t number) {
+  Loop& loop = loops_[number % loops_.size()];
+  if (outside_.steady_us) loop.node->SetSteady(outside_.steady_us());
+  return loop;
 }
 
 void TestNode::StopCleanly() {
@@ -82,35 +91,34 @@ void TestNode::RestoreDisk(const MemoryStore& image) {
 }
 
 void TestNode::Join(size_t seed, uint64_t now_ms) {
-  Arrive();
-  node_->Join(PeerAt(seed), now_ms);
+  Arrive().node->Join(PeerAt(seed), now_ms);
   OnLinkUp(seed, now_ms);
 }
 
 uint64_t TestNode::Submit(const Request& request, uint64_t now_ms, Done done) {
-  Arrive();
+  Loop& loop = Arrive(request.connection);
   std::string reply;
-  const Submitted submitted = node_->Submit(request, &reply, now_ms);
-  OnSubmitted(submitted, std::move(reply), std::move(done), now_ms);
+  const Submitted submitted = loop.node->Submit(request, &reply, now_ms);
+  OnSubmitted(loop, submitted, std::move(reply), std::move(done), now_ms);
   return submitted.id;
 }
 
 void TestNode::SubmitCompound(const Request& request, uint64_t now_ms, Done done) {
-  Arrive();
+  Loop& loop = Arrive(request.connection);
   std::string reply;
-  const Submitted submitted = node_->SubmitCompound(request, &reply, now_ms);
-  OnSubmitted(submitted, std::move(reply), std::move(done), now_ms);
+  const Submitted submitted = loop.node->SubmitCompound(request, &reply, now_ms);
+  OnSubmitted(loop, submitted, std::move(reply), std::move(done), now_ms);
 }
 
 void TestNode::Serve(const std::function<void()>& act, uint64_t now_ms) {
-  Arrive();
+  Loop& loop = Arrive();
   act();
-  Flush(now_ms);
+  Flush(loop, now_ms);
 }
 
 void TestNode::ChangeUsers(std::function<std::string(const std::string&)> edit, uint64_t now_ms,
                            uint64_t timeout_ms, Done done) {
-  Arrive();
+  Loop& loop = Arrive();
   RosterChange change;
   change.edit = [edit = std::move(edit)](RosterSections* parts, ReplyWriter& reply) {
     reply.Bulk(parts->users);
@@ -119,158 +127,186 @@ void TestNode::ChangeUsers(std::function<std::string(const std::string&)> edit, 
   };
   change.deadline_ms = now_ms + timeout_ms;
   std::string reply;
-  const Submitted submitted = node_->ChangeRoster(std::move(change), &reply, now_ms);
-  OnSubmitted(submitted, std::move(reply), std::move(done), now_ms);
+  const Submitted submitted = loop.node->ChangeRoster(std::move(change), &reply, now_ms);
+  OnSubmitted(loop, submitted, std::move(reply), std::move(done), now_ms);
 }
 
 void TestNode::Subscribe(std::string_view channel, uint64_t now_ms, Done done) {
-  Arrive();
-  node_->announcer().Add(ChannelKind::kChannel, channel);
+  Loop& loop = Arrive();
+  loop.node->announcer().Add(ChannelKind::kChannel, channel);
   std::string reply = "+subscribed\r\n";
-  const uint64_t id = node_->announcer().ReplyWhenHeard(&reply, now_ms, &node_->outbox());
-  OnSubmitted({id == 0, 0, id}, std::move(reply), std::move(done), now_ms);
+  const uint64_t id = loop.node->announcer().ReplyWhenHeard(&reply, now_ms, &loop.node->outbox());
+  OnSubmitted(loop, {id == 0, 0, id}, std::move(reply), std::move(done), now_ms);
 }
 
-void TestNode::OnSubmitted(const Submitted& submitted, std::string reply, Done done,
+void TestNode::OnSubmitted(Loop& loop, const Submitted& submitted, std::string reply, Done done,
                            uint64_t now_ms) {
   const uint64_t id = submitted.done ? ++last_immediate_ : submitted.id;
-  done_[id] = std::move(done);
+  loop.done[id] = std::move(done);
   if (submitted.done)
-    gated_.emplace(submitted.after, Gated{Gated::What::kReply, id, std::move(reply), {}});
-  Flush(now_ms);
+    loop.gated.emplace(submitted.after, Gated{Gated::What::kReply, id, std::move(reply), {}});
+  Flush(loop, now_ms);
 }
 
-void TestNode::OnRequestMessage(size_t from, uint64_t link, Message message, uint64_t now_ms) {
-  Arrive();
-  node_->OnMessage(PeerAt(from), (link << kIndexBits) | (from + 1), std::move(message), now_ms);
-  Flush(now_ms);
+void TestNode::OnRequestMessage(size_t from, uint64_t link, Message message, uint64_t now_ms,
+                                uint32_t lane) {
+  Loop& loop = Arrive(lane);
+  loop.node->OnMessage(PeerAt(from), (link << kIndexBits) | (from + 1), std::move(message), now_ms);
+  Flush(loop, now_ms);
 }
 
-void TestNode::OnAnswerMessage(size_t from, Message message, uint64_t now_ms) {
-  Arrive();
-  node_->OnMessage(PeerAt(from), 0, std::move(message), now_ms);
-  Flush(now_ms);
+void TestNode::OnAnswerMessage(size_t from, Message message, uint64_t now_ms, uint32_t lane) {
+  Loop& loop = Arrive(lane);
+  loop.node->OnMessage(PeerAt(from), 0, std::move(message), now_ms);
+  Flush(loop, now_ms);
+}
+
+void TestNode::ServeAll(const std::function<void(Node&)>& act, uint64_t now_ms) {
+  for (size_t i = 0; i < loops_.size(); ++i) {
+    act(*Arrive(i).node);
+    Flush(loops_[i], now_ms);
+  }
 }
 
 void TestNode::OnLinkUp(size_t peer, uint64_t now_ms) {
-  Arrive();
-  node_->OnLinkUp(PeerAt(peer), now_ms);
-  Flush(now_ms);
+  ServeAll([&](Node& node) { node.OnLinkUp(PeerAt(peer), now_ms); }, now_ms);
 }
 
 void TestNode::OnLinkDown(size_t peer, uint64_t now_ms) {
-  Arrive();
-  node_->OnLinkDown(PeerAt(peer), now_ms);
-  Flush(now_ms);
+  ServeAll([&](Node& node) { node.OnLinkDown(PeerAt(peer), now_ms); }, now_ms);
 }
 
 void TestNode::OnTick(uint64_t now_ms) {
-  Arrive();
   LookAtWallClock(now_ms);
-  node_->OnTick(now_ms);
-  Flush(now_ms);
+  ServeAll([&](Node& node) { node.OnTick(now_ms); }, now_ms);
 }
 
 void TestNode::Sync(uint64_t now_ms) {
   store_.Sync();
-  if (!up()) return;
-  Arrive();
-  Release(now_ms);
-  if (std::any_of(scans_.begin(), scans_.end(),
-                  [&](const auto& s) { return s.after <= store_.durable(); })) {
-    RunLoads(now_ms);
+  for (size_t i = 0; i < loops_.size(); ++i) {
+    Loop& loop = Arrive(i);
+    Release(loop, now_ms);
+    if (std::ranges::any_of(loop.scans, [&](const auto& s) { return s.after <= store_.durable(); }))
+      RunLoads(loop, now_ms);
   }
 }
 
 void TestNode::RunLoads(uint64_t now_ms) {
-  Arrive();
+  for (size_t i = 0; i < loops_.size(); ++i) RunLoads(Arrive(i), now_ms);
+}
+
+void TestNode::RunLoads(Loop& loop, uint64_t now_ms) {
+  for (const auto& event : std::exchange(loop.inbox, {})) {
+    event(*loop.node, now_ms);
+    Flush(loop, now_ms);
+  }
   std::vector<std::string> loads;
-  loads.swap(loads_);
+  loads.swap(loop.loads);
   for (const std::string& key : loads) {
     std::string value;
     const Found found = store_.Load(Column::kRecords, key, &value);
-    node_->OnLoaded(key, found, value, now_ms);
+    loop.node->OnLoaded(key, found, value, now_ms);
   }
   std::vector<Outbox::Scan> scans;
-  scans.swap(scans_);
+  scans.swap(loop.scans);
   for (Outbox::Scan& scan : scans) {
     if (scan.after > store_.durable()) {
-      scans_.push_back(std::move(scan));
+      loop.scans.push_back(std::move(scan));
       continue;
     }
-    node_->OnScanned(scan.ticket, ReadPage(store_, scan), now_ms);
+    loop.node->OnScanned(scan.ticket, ReadPage(store_, scan), now_ms);
   }
   std::vector<Outbox::Task> tasks;
-  tasks.swap(tasks_);
+  tasks.swap(loop.tasks);
   for (const Outbox::Task& task : tasks) {
     task.run();
-    node_->OnComputed(task.request, now_ms);
+    loop.node->OnComputed(task.request, now_ms);
   }
-  Flush(now_ms);
+  Flush(loop, now_ms);
 }
 
 void TestNode::EndTurn(uint64_t now_ms) {
-  node_->EndTurn(now_ms);
-  Flush(now_ms);
+  for (Loop& loop : loops_) {
+    loop.node->EndTurn(now_ms);
+    Flush(loop, now_ms);
+  }
 }
 
 // What the core wants to happen.
-void TestNode::Flush(uint64_t now_ms) {
-  if (node_->WantsEndTurn()) {
-    outside_.turn != nullptr ? outside_.turn() : node_->EndTurn(now_ms);
+void TestNode::Flush(Loop& loop, uint64_t now_ms) {
+  if (loop.node->WantsEndTurn()) {
+    outside_.turn != nullptr ? outside_.turn() : loop.node->EndTurn(now_ms);
   }
-  if (node_->outbox().empty()) return Release(now_ms);
+  if (loop.node->outbox().empty()) return Release(loop, now_ms);
   Outbox out;
-  std::swap(out, node_->outbox());
-  CHECK(out.handovers.empty());  // there is one loop
+  std::swap(out, loop.node->outbox());
   if (on_publish) std::ranges::for_each(out.publishes, on_publish);
-  for (Outbox::Send& send : out.sends) {
-    if (IndexOf(send.to) != index_) outside_.request(IndexOf(send.to), std::move(send.message));
-  }
+  Route(loop, out);
   for (const Outbox::Sync& sync : out.syncs) {
-    gated_.emplace(sync.after, Gated{Gated::What::kSync, sync.round, {}, {}});
+    loop.gated.emplace(sync.after, Gated{Gated::What::kSync, sync.round, {}, {}});
   }
   for (Outbox::Answer& answer : out.answers) {
-    gated_.emplace(answer.after,
-                   Gated{Gated::What::kAnswer, answer.link, {}, std::move(answer.message)});
+    loop.gated.emplace(answer.after,
+                       Gated{Gated::What::kAnswer, answer.link, {}, std::move(answer.message)});
   }
   for (Outbox::Reply& reply : out.replies) {
-    gated_.emplace(reply.after,
-                   Gated{Gated::What::kReply, reply.request, std::move(reply.bytes), {}});
+    loop.gated.emplace(reply.after,
+                       Gated{Gated::What::kReply, reply.request, std::move(reply.bytes), {}});
   }
   // What waits for a sync is looked at again with that.
   const bool wants_load = !out.loads.empty() || !out.scans.empty() || !out.tasks.empty();
-  for (Outbox::Load& load : out.loads) loads_.push_back(std::move(load.key));
-  for (Outbox::Scan& scan : out.scans) scans_.push_back(std::move(scan));
-  for (Outbox::Task& task : out.tasks) tasks_.push_back(std::move(task));
+  for (Outbox::Load& load : out.loads) loop.loads.push_back(std::move(load.key));
+  for (Outbox::Scan& scan : out.scans) loop.scans.push_back(std::move(scan));
+  for (Outbox::Task& task : out.tasks) loop.tasks.push_back(std::move(task));
   if (wants_load) outside_.load();
-  Release(now_ms);
+  Release(loop, now_ms);
 }
 
-void TestNode::Release(uint64_t now_ms) {
-  while (!gated_.empty()) {
-    const auto first = gated_.begin();
+// In the order of a server's loop.
+void TestNode::Route(const Loop& from, Outbox& out) {
+  bool posts = false;
+  const auto post = [&](uint32_t to, std::function<void(Node&, uint64_t)> event) {
+    loops_.at(to).inbox.push_back(std::move(event));
+    posts = true;
+  };
+  for (Outbox::Send& send : out.sends) {
+    if (send.lane != from.node->loop()) {
+      post(send.lane, [send](Node& node, uint64_t) { node.outbox().sends.push_back(send); });
+    } else if (IndexOf(send.to) != index_) {
+      outside_.request(IndexOf(send.to), send.lane, std::move(send.message));
+    }
+  }
+  for (const Outbox::Handover& each : out.handovers)
+    post(each.loop, [each](Node& node, uint64_t now_ms) { node.OnHandover(each, now_ms); });
+  for (const Outbox::Post& each : out.posts)
+    post(each.loop, [each](Node& node, uint64_t now_ms) { node.OnPost(each, now_ms); });
+  if (posts) outside_.load();
+}
+
+void TestNode::Release(Loop& loop, uint64_t now_ms) {
+  while (!loop.gated.empty()) {
+    const auto first = loop.gated.begin();
     if (settings_.rules.ack_after_sync && first->first > store_.durable()) return;
     Gated item = std::move(first->second);
-    gated_.erase(first);
-    Leave(std::move(item), now_ms);
+    loop.gated.erase(first);
+    Leave(loop, std::move(item), now_ms);
   }
 }
 
-void TestNode::Leave(Gated item, uint64_t now_ms) {
+void TestNode::Leave(Loop& loop, Gated item, uint64_t now_ms) {
   if (item.what == Gated::What::kSync) {
-    node_->OnSynced(item.where, now_ms);
-    return Flush(now_ms);
+    loop.node->OnSynced(item.where, now_ms);
+    return Flush(loop, now_ms);
   }
   if (item.what == Gated::What::kReply) {
-    const auto found = done_.find(item.where);
-    CHECK(found != done_.end());  // answered once
+    const auto found = loop.done.find(item.where);
+    CHECK(found != loop.done.end());  // answered once
     const Done done = std::move(found->second);
-    done_.erase(found);
+    loop.done.erase(found);
     return done(item.reply);
   }
   const uint64_t link = item.where;
-  outside_.answer((link & ((1u << kIndexBits) - 1)) - 1, link >> kIndexBits,
+  outside_.answer((link & ((1u << kIndexBits) - 1)) - 1, loop.node->loop(), link >> kIndexBits,
                   std::move(item.message));
 }
 

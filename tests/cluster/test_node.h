@@ -1,6 +1,7 @@
 // One node of a simulated cluster: the real core over a disk in memory that forgets, when it
 // crashes, what was not synced. What the edge does for a server (gates, loads, scans, the way of
-// messages) is done here for one loop, in virtual time and in one thread.
+// messages) is done here in virtual time and in one thread. With several loops, each has its own
+// lane of every link, and they take turns between inputs.
 //
 // Owned by whoever runs the cluster, which also owns the network, the clocks and the moments of
 // syncs.
@@ -27,8 +28,8 @@ class TestNode {
   // answer to a link that is gone finds nobody.
   struct Outside {
     uint32_t replicas = 3, vnodes = 8;  // of a cluster that begins with this node
-    std::function<void(size_t to, Message message)> request;  // on our link to `to`
-    std::function<void(size_t to, uint64_t link, Message message)>
+    std::function<void(size_t to, uint32_t lane, Message message)> request;  // on our link to `to`
+    std::function<void(size_t to, uint32_t lane, uint64_t link, Message message)>
         answer;                           // on the link that `to` opened
     std::function<void()> load;           // loads or scans want to be run, some time
     std::function<void()> turn;           // EndTurn is wanted, some time; none: after each input
@@ -54,7 +55,7 @@ class TestNode {
   void RestoreDisk(const MemoryStore& image);
   // Asks a member whether it may join, or asks again.
   void Join(size_t seed, uint64_t now_ms);
-  bool up() const { return node_ != nullptr; }
+  bool up() const { return !loops_.empty(); }
   uint64_t life() const { return life_; }
   const std::string& id() const { return id_; }
 
@@ -62,19 +63,20 @@ class TestNode {
   void SetIds(const std::vector<std::string>& ids) { ids_ = ids; }
 
   // `done` gets the reply when it may leave; never, if the node crashes before. Returns the
-  // request's id, if it is in flight.
+  // request's id, if it is in flight. Its connection chooses the loop.
   uint64_t Submit(const Request& request, uint64_t now_ms, Done done);
   void SubmitCompound(const Request& request, uint64_t now_ms, Done done);
   // For a client that calls the node itself, in `act`. It has to Expect what stays in flight.
   void Serve(const std::function<void()>& act, uint64_t now_ms);
-  void Expect(uint64_t request, Done done) { done_[request] = std::move(done); }
+  void Expect(uint64_t request, Done done) { loops_.front().done[request] = std::move(done); }
   // Replaces the users' text by what `edit` makes of it. The reply is the text as it was.
   void ChangeUsers(std::function<std::string(const std::string&)> edit, uint64_t now_ms,
                    uint64_t timeout_ms, Done done);
   // A client does, whose session would keep what comes for it.
   void Subscribe(std::string_view channel, uint64_t now_ms, Done done);
-  void OnRequestMessage(size_t from, uint64_t link, Message message, uint64_t now_ms);
-  void OnAnswerMessage(size_t from, Message message, uint64_t now_ms);
+  void OnRequestMessage(size_t from, uint64_t link, Message message, uint64_t now_ms,
+                        uint32_t lane = 0);
+  void OnAnswerMessage(size_t from, Message message, uint64_t now_ms, uint32_t lane = 0);
   void OnLinkUp(size_t peer, uint64_t now_ms);
   void OnLinkDown(size_t peer, uint64_t now_ms);
   void OnTick(uint64_t now_ms);
@@ -85,7 +87,8 @@ class TestNode {
   // Sees what is published to the clients of this node.
   std::function<void(const Publish&)> on_publish;
 
-  Node& node() { return *node_; }
+  Node& node(uint32_t loop = 0) { return *loops_[loop].node; }
+  size_t pending() const;  // of all loops
   Shared& shared() { return *shared_; }
   MemoryStore& store() { return store_; }
   // What the disk holds of a key, as its bytes; empty: nothing. Syncs first.
@@ -99,13 +102,25 @@ class TestNode {
     Message message;
   };
   using Gates = std::multimap<uint64_t, Gated>;  // by sequence
-  void OnSubmitted(const Submitted& submitted, std::string reply, Done done, uint64_t now_ms);
-  void Flush(uint64_t now_ms);
-  void Release(uint64_t now_ms);
-  void Leave(Gated item, uint64_t now_ms);
-  void Arrive() {
-    if (outside_.steady_us) node_->SetSteady(outside_.steady_us());
-  }
+  struct Loop {
+    std::unique_ptr<Node> node;
+    Gates gated;
+    std::map<uint64_t, Done> done;  // by request
+    std::vector<std::string> loads;
+    std::vector<Outbox::Scan> scans;
+    std::vector<Outbox::Task> tasks;
+    std::vector<std::function<void(Node&, uint64_t now_ms)>> inbox;  // taken with the loads
+  };
+  void OnSubmitted(Loop& loop, const Submitted& submitted, std::string reply, Done done,
+                   uint64_t now_ms);
+  void RunLoads(Loop& loop, uint64_t now_ms);
+  void Flush(Loop& loop, uint64_t now_ms);
+  void Route(const Loop& from, Outbox& out);
+  void Release(Loop& loop, uint64_t now_ms);
+  void Leave(Loop& loop, Gated item, uint64_t now_ms);
+  // The loop for this lane or connection, which has just read its clock.
+  Loop& Arrive(uint64_t number = 0);
+  void ServeAll(const std::function<void(Node&)>& act, uint64_t now_ms);
   void LookAtWallClock(uint64_t now_ms) {
     if (outside_.wall_ms) shared_->cluster().OnWallClock(outside_.wall_ms(), now_ms);
   }
@@ -122,14 +137,9 @@ class TestNode {
   std::vector<std::string> ids_;
   uint64_t life_ = 0;
   std::unique_ptr<Shared> shared_;
-  std::unique_ptr<Node> node_;
-  Gates gated_;
-  std::map<uint64_t, Done> done_;  // by request
+  std::vector<Loop> loops_;
   uint64_t last_immediate_ =
       1ull << 62;  // requests that were answered at once are numbered from here
-  std::vector<std::string> loads_;
-  std::vector<Outbox::Scan> scans_;
-  std::vector<Outbox::Task> tasks_;
 };
 
 }  // namespace kindred

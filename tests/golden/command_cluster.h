@@ -20,7 +20,7 @@ class CommandCluster {
 
   explicit CommandCluster(const SmallCluster::Options& options = {})
       : nodes(options, [this](const SmallCluster::Flying& flying, bool is_lost) {
-          if (!is_lost) arrived.push_back(flying);
+          (is_lost ? lost : arrived).push_back(flying);
         }) {}
 
   Answer Start(size_t node, const Words& args, uint64_t timeout_ms = 1000) {
@@ -28,6 +28,7 @@ class CommandCluster {
     request.row = NodeCommands().Find(args[0]);
     request.args = args;
     request.atomicity = atomicity;
+    request.connection = connection;
     request.consistency = &consistency;
     request.deadline_ms = nodes.now_ms() + timeout_ms;
     auto answer = std::make_shared<std::string>();
@@ -63,8 +64,9 @@ class CommandCluster {
   }
 
   Consistency consistency;
+  uint64_t connection = 0;
   Atomicity atomicity = Atomicity::kOff;
-  std::vector<SmallCluster::Flying> arrived;
+  std::vector<SmallCluster::Flying> arrived, lost;
   SmallCluster nodes;
 };
 

@@ -33,6 +33,7 @@ Settings SettingsOfAServer(const SmallCluster::Options& options) {
   settings.settle_rest_ms = 100;
   settings.unknown_peer_version = options.peer_version;
   settings.stripes = 4;
+  settings.loops = options.loops;
   settings.cache_bytes = 1 << 20;
   return settings;
 }
@@ -67,14 +68,15 @@ void SmallCluster::InstallTopology() {
 TestNode::Outside SmallCluster::OutsideOf(size_t index, const Options& options) {
   TestNode::Outside outside;
   outside.commands = options.commands;
-  outside.turn = [this, index] {
-    if (!turn_held_[index]) nodes_[index]->node().EndTurn(now_ms_);
+  outside.turn = [this, index, loops = options.loops] {
+    for (uint32_t i = 0; i < loops && !turn_held_[index]; ++i)
+      nodes_[index]->node(i).EndTurn(now_ms_);
   };
-  outside.request = [this, index](size_t to, Message message) {
-    Send({index, to, index, links_[index][to].number, std::move(message)});
+  outside.request = [this, index](size_t to, uint32_t lane, Message message) {
+    Send({index, to, index, links_[index][to].number, std::move(message), lane});
   };
-  outside.answer = [this, index](size_t to, uint64_t link, Message message) {
-    Send({index, to, to, link, std::move(message)});
+  outside.answer = [this, index](size_t to, uint32_t lane, uint64_t link, Message message) {
+    Send({index, to, to, link, std::move(message), lane});
   };
   outside.load = [this, index] { wants_load_[index] = true; };
   outside.steady_us = [this] { return now_ms_ * 1000; };
@@ -95,9 +97,10 @@ void SmallCluster::Arrive(Flying message) {
   observer_(message, false);
   TestNode& to = *nodes_[message.to];
   if (message.opener == message.to) {
-    to.OnAnswerMessage(message.from, std::move(message.message), now_ms_);
+    to.OnAnswerMessage(message.from, std::move(message.message), now_ms_, message.lane);
   } else {
-    to.OnRequestMessage(message.from, message.link, std::move(message.message), now_ms_);
+    to.OnRequestMessage(message.from, message.link, std::move(message.message), now_ms_,
+                        message.lane);
   }
   Settle();
 }
@@ -114,15 +117,18 @@ void SmallCluster::Subscribe(size_t index, std::string_view channel, TestNode::D
 
 void SmallCluster::RunUntilQuiet() {
   Settle();
-  for (int deliveries = 0;; ++deliveries) {
-    CHECK(deliveries < kDeliveriesMax);
-    const auto next = std::find_if(flying_.begin(), flying_.end(),
-                                   [this](const Flying& f) { return running(f.to); });
-    if (next == flying_.end()) return;
-    Flying message = std::move(*next);
-    flying_.erase(next);
-    Arrive(std::move(message));
-  }
+  for (int deliveries = 0; DeliverNext(); ++deliveries) CHECK(deliveries < kDeliveriesMax);
+}
+
+bool SmallCluster::DeliverNext() {
+  const auto next = std::find_if(flying_.begin(), flying_.end(), [this](const Flying& f) {
+    return running(f.to) && f.lane != held_lane_;
+  });
+  if (next == flying_.end()) return false;
+  Flying message = std::move(*next);
+  flying_.erase(next);
+  Arrive(std::move(message));
+  return true;
 }
 
 void SmallCluster::Deliver(size_t from, size_t to) {

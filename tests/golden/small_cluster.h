@@ -14,6 +14,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "message/message.h"
@@ -34,6 +35,7 @@ class SmallCluster {
     size_t opener = 0;
     uint64_t link = 0;
     Message message;
+    uint32_t lane = 0;
   };
   using Observer = std::function<void(const Flying& message, bool lost)>;
 
@@ -44,6 +46,7 @@ class SmallCluster {
     const CommandTable* commands = &NodeCommands();
     Rules rules = {};
     uint8_t peer_version = kMessageVersion;  // that each node takes the others to have
+    uint32_t loops = 1;
   };
   SmallCluster(const Options& options, Observer observer);
   SmallCluster(const SmallCluster&) = delete;
@@ -60,9 +63,12 @@ class SmallCluster {
 
   // Delivers until nothing more can arrive.
   void RunUntilQuiet();
+  bool DeliverNext();  // false: none can arrive
   // Delivers, or loses, those messages that are on their way from one node to another now.
   void Deliver(size_t from, size_t to);
   void Lose(size_t from, size_t to);
+  // Messages on this lane stay on their way, until another is named.
+  void HoldLane(std::optional<uint32_t> lane) { held_lane_ = lane; }
   // One tick of every running node, and what comes of it.
   void Tick(uint64_t later_ms);
 
@@ -114,6 +120,7 @@ class SmallCluster {
   std::array<bool, kNodes> turn_held_{};
   std::array<bool, kNodes> wants_load_{};
   std::deque<Flying> flying_;
+  std::optional<uint32_t> held_lane_;
 };
 
 }  // namespace kindred

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -154,6 +155,49 @@ TEST(Transaction, LargeOnesOfOneCoordinatorWaitAndRunAsOneBatch) {
     EXPECT_EQ(story.Arrived<Verdict>(story.kA).size() == 2, has_rule)
         << "the first, and all others";
   }
+}
+
+TEST(Transaction, ThoseOfAllLoopsOfANodeWaitAndRunAsOneBatch) {
+  for (const bool has_rule : {true, false}) {
+    TransactionStory story({.rules = {.queue_across_loops = has_rule}, .loops = 3});
+    std::vector<CommandCluster::Answer> answers(7);
+    for (auto& answer : answers) {
+      ++story.connection;
+      answer = story.Start(story.kB, {"eval", kIncrAll, "2", "k", "color"});
+    }
+    bool is_in_order = true;
+    for (size_t i = 0; i < answers.size(); ++i)
+      is_in_order &= story.Await(answers[i]) == ":" + std::to_string(i + 1) + "\r\n";
+    EXPECT_EQ(is_in_order, has_rule);
+    std::set<std::string> decisions;
+    for (const Verdict& each : story.Arrived<Verdict>()) decisions.insert(each.decision);
+    EXPECT_EQ(decisions.size() == 2, has_rule) << "the first, and all others";
+  }
+}
+
+TEST(Transaction, AClientCountsItsKeysThoughAnotherLoopHasWrittenThem) {
+  for (const bool has_rule : {true, false}) {
+    TransactionStory story({.rules = {.tell_client_lanes = has_rule}, .loops = 2});
+    story.Start(story.kB, {"mset", "k", "v", "color", "v"});
+    story.connection = 1;
+    const auto second = story.Start(story.kB, {"mset", "k", "v", "{color}new", "v"});
+    while (second->empty()) ASSERT_TRUE(story.nodes.DeliverNext());
+    story.nodes.HoldLane(0);
+    EXPECT_EQ(story.Run(story.kB, {"dbsize"}), has_rule ? ":3\r\n" : ":2\r\n");
+  }
+}
+
+// The stored share and the decision make the value durable.
+TEST(Transaction, NoReadWaitsForTheSyncOfAVerdict) {
+  TransactionStory story;
+  const auto mset = story.Start(story.kB, {"mset", "k", "new", "color", "new"});
+  while (mset->empty()) ASSERT_TRUE(story.nodes.DeliverNext());
+  story.nodes.HoldSync(story.kA);
+  story.nodes.RunUntilQuiet();
+  const Store& store = story.nodes.node(story.kA).store();
+  ASSERT_LT(store.durable(), store.last_sequence());
+  EXPECT_EQ(story.Run(story.kA, {"get", "k"}), "$3\r\nnew\r\n");
+  EXPECT_EQ(story.nodes.now_ms(), SmallCluster::kStartMs);
 }
 
 TEST(Transaction, WithoutAMajorityAShareInDoubtMakesWayForAWriteAtOne) {

@@ -106,7 +106,7 @@ kindred_test(soak_seeds soak 600 kindred_sim --seeds 250 --twice)
 # And these combinations, which seldom come alone.
 foreach(options IN ITEMS
     "groups" "groups duels" "groups readers duels" "pipelines" "readers" "readers duels"
-    "leases readers batches"
+    "leases readers batches" "loops swarm" "loops batches groups slots leases"
     "leases readers" "leases readers duels" "leases readers groups" "groups slots"
     "groups slots duels" "settling" "settling stand-ins" "clocks" "healing" "lost-disks"
     "stand-ins" "moves" "moves leases readers" "moves groups slots" "patterns"

@@ -48,8 +48,9 @@ TEST_P(Sabotage, IsCaught) {
 // CheckReads needs write skew, which batch_test.cc has. ConfirmOwners has its story in
 // reaper_test.cc. LocalAcks has its story in sites_test.cc, HeedPolls in settler_test.cc, and
 // StandInActors in stand_in_edits_test.cc. The rules of retries have theirs in
-// golden/retry_test.cc. ForgetShares, QueueLarge and GiveWay have theirs in
-// golden/transaction_test.cc, and AwaitShareReplicas in decisions_test.cc.
+// golden/retry_test.cc. ForgetShares, QueueLarge, QueueAcrossLoops, TellClientLanes and GiveWay
+// have theirs in golden/transaction_test.cc, AwaitShareReplicas in decisions_test.cc,
+// RunAfterArrival in group_queue_test.cc, and SettlePresent in vnode_generation_test.cc.
 INSTANTIATE_TEST_SUITE_P(
     Rules, Sabotage,
     testing::Values(
@@ -87,7 +88,7 @@ INSTANTIATE_TEST_SUITE_P(
         Variant{"LocalBase", false, 500}, Variant{"LocalReads", false, 500},
         Variant{"LocalPlainOnly", false, 500}, Variant{"StreamMerges", false, 500},
         Variant{"VoteByShare", false, 2000}, Variant{"PrepareAll", false, 2000},
-        Variant{"ReadUnlessBlind", false, 500}),
+        Variant{"ReadUnlessBlind", false, 500}, Variant{"SettleFinished", false, 1000}),
     [](const auto& variant) { return variant.param.rule; });
 
 }  // namespace

@@ -45,6 +45,7 @@ constexpr WorldFeature kFeatures[] = {
     {"cancels", &WorldOptions::cancels, "moves are cancelled, too", 0.5},
     {"documents", &WorldOptions::documents, "with collections: JSON documents and Bloom filters",
      0},
+    {"loops", &WorldOptions::loops, "each node has two event loops", 0},
 };
 
 }  // namespace

@@ -70,6 +70,9 @@ inline constexpr RuleName kRuleNames[] = {
     {"PrepareAll", &Rules::prepare_all},
     {"ReadUnlessBlind", &Rules::read_unless_blind},
     {"QueueLarge", &Rules::queue_large},
+    {"QueueAcrossLoops", &Rules::queue_across_loops},
+    {"RunAfterArrival", &Rules::run_after_arrival},
+    {"TellClientLanes", &Rules::tell_client_lanes},
     {"GiveWay", &Rules::give_way},
     {"AwaitShareReplicas", &Rules::await_share_replicas},
     {"SlotsInOrder", &Rules::slots_in_order},
@@ -110,6 +113,8 @@ inline constexpr RuleName kRuleNames[] = {
     {"MarkKnownOnly", &Rules::mark_known_only},
     {"ComputeFromDecided", &Rules::compute_from_decided},
     {"ValidateByRoots", &Rules::validate_by_roots},
+    {"SettleFinished", &Rules::settle_finished},
+    {"SettlePresent", &Rules::settle_present},
     {"DoubtInvalidates", &Rules::doubt_invalidates},
     {"QueueInOrder", &Rules::queue_in_order},
     {"AckOnlyTaken", &Rules::ack_only_taken},
@@ -186,7 +191,8 @@ inline bool LeaveOut(std::string_view name, WorldOptions* options) {
     if (!all.queue_in_order)
       options->batches = options->groups = options->slots = options->calm = true;
     const Rules& rules = options->rules;
-    const bool of_vnodes = !rules.validate_by_roots || !rules.doubt_invalidates;
+    const bool of_vnodes = !rules.validate_by_roots || !rules.doubt_invalidates ||
+                           !rules.settle_finished || !rules.settle_present;
     options->leases = of_vnodes || !rules.validate_granted || !rules.heed_changes ||
                       !rules.heed_closed || !rules.leases_end || !rules.lease_from_asking ||
                       !rules.leases_hold_writes || !rules.leases_hold_grants ||

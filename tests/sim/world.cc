@@ -180,6 +180,7 @@ World::World(uint64_t seed, const WorldOptions& options)
     lease_ms_ = settings.lease_ms;
     grant_ms_ = settings.grant_ms;
   }
+  if (options.loops) settings.loops = kLoops;
   if (options.marks) settings.mark_ms = options.as_server ? options.mark_ms : 20 + seed % 5 * 50;
   if (options.sites && lease_ms_ != 0) lease_ms_ = Leases::kFarMsMax;  // as a server waits
   if (options.versions) settings.unknown_peer_version = kMessageVersion - 1;
@@ -198,11 +199,11 @@ World::World(uint64_t seed, const WorldOptions& options)
     outside.replicas = replicas;
     if (options.nodes != 0) outside.vnodes = static_cast<uint32_t>(2 * size);
     if (options.as_server) outside.vnodes = options.server_vnodes;
-    outside.request = [this, i](size_t to, Message message) {
-      SendOn(i, to, false, LinkOf(i, to).number, std::move(message));
+    outside.request = [this, i](size_t to, uint32_t lane, Message message) {
+      SendOn(i, to, false, LinkOf(i, to).number, lane, std::move(message));
     };
-    outside.answer = [this, i](size_t to, uint64_t link, Message message) {
-      SendOn(to, i, true, link, std::move(message));
+    outside.answer = [this, i](size_t to, uint32_t lane, uint64_t link, Message message) {
+      SendOn(to, i, true, link, lane, std::move(message));
     };
     outside.steady_us = [this, i] { return SteadyUs(i); };
     if (options.clocks) {
@@ -352,7 +353,8 @@ bool World::Lost(size_t from, size_t to) {
 }
 
 // `opener` opened the link; a request goes from it to `other`, an answer comes back.
-void World::SendOn(size_t opener, size_t other, bool answer, uint64_t number, Message&& message) {
+void World::SendOn(size_t opener, size_t other, bool answer, uint64_t number, uint32_t lane,
+                   Message&& message) {
   Link& link = LinkOf(opener, other);
   const bool has_pieces = std::ranges::any_of(
       link.last_of_stream_us, [this](const auto& each) { return each.second >= now_us_; });
@@ -360,13 +362,13 @@ void World::SendOn(size_t opener, size_t other, bool answer, uint64_t number, Me
   const bool splits = options_.pieces && !answer && (has_pieces || pieces_.Chance(0.5));
   std::vector<Message> entries = splits || on_message ? Unframe(message) : std::vector<Message>();
   for (Message& entry : entries)
-    splits ? SendOn(opener, other, answer, number, std::move(entry)) : on_message(entry);
+    splits ? SendOn(opener, other, answer, number, lane, std::move(entry)) : on_message(entry);
   if (splits && !entries.empty()) return;
   if (on_message && entries.empty()) on_message(message);
   const size_t from = answer ? other : opener, to = answer ? opener : other;
   if (!link.up || link.number != number || Lost(from, to)) return;
   if (answer ? link.fault.drops_answers : link.fault.drops_requests) return;
-  uint64_t& last = answer ? link.last_answer_us : link.last_request_us;
+  uint64_t& last = (answer ? link.last_answer_us : link.last_request_us)[lane];
   uint64_t at = now_us_ + 1 + random_.Below(delay_max_us_) + LinkOf(from, to).fault.delay_us;
   at += link.fault.round_trip_us / 2;
   if (random_.Chance(0.02) && !options_.as_server) at += random_.Below(30'000);
@@ -378,8 +380,9 @@ void World::SendOn(size_t opener, size_t other, bool answer, uint64_t number, Me
   at = std::max(at, last);  // a link keeps its order
   last = at;
   if (options_.pieces) at = InPieces(link, from, answer, message, at);
-  auto deliver = [this, opener, other, answer, number, message = std::move(message)]() mutable {
-    Deliver(opener, other, answer, number, std::move(message));
+  auto deliver = [this, opener, other, answer, number, lane,
+                  message = std::move(message)]() mutable {
+    Deliver(opener, other, answer, number, lane, std::move(message));
   };
   if (options_.links_repeat && random_.Chance(0.05)) {
     After(at - now_us_, deliver);
@@ -406,12 +409,13 @@ uint64_t World::InPieces(Link& link, size_t from, bool answer, const Message& me
   return last_us = std::max(last_us, at_us);
 }
 
-void World::Deliver(size_t opener, size_t other, bool answer, uint64_t number, Message&& message) {
+void World::Deliver(size_t opener, size_t other, bool answer, uint64_t number, uint32_t lane,
+                    Message&& message) {
   if (LinkOf(opener, other).number != number) return;
   const size_t from = answer ? other : opener, to = answer ? opener : other;
   if (!can_serve(to)) {
     return WhenRunning(to, [=, this, message = std::move(message)]() mutable {
-      Deliver(opener, other, answer, number, std::move(message));
+      Deliver(opener, other, answer, number, lane, std::move(message));
     });
   }
   if (options_.trace) {
@@ -423,9 +427,9 @@ void World::Deliver(size_t opener, size_t other, bool answer, uint64_t number, M
   }
   Trace(line_);
   if (answer) {
-    nodes_[to]->OnAnswerMessage(from, std::move(message), NowMs(to));
+    nodes_[to]->OnAnswerMessage(from, std::move(message), NowMs(to), lane);
   } else {
-    nodes_[to]->OnRequestMessage(from, number, std::move(message), NowMs(to));
+    nodes_[to]->OnRequestMessage(from, number, std::move(message), NowMs(to), lane);
   }
 }
 
@@ -511,7 +515,7 @@ void World::RestartInOrder(size_t index, uint64_t down_us) {
   TestNode& node = *nodes_[index];
   node.shared().cluster().SetStandsDown(true);
   RunUntil(now_us_ + kStandDownUs);
-  while (node.node().pending() > 0) RunUntil(now_us_ + kTickUs);
+  while (node.pending() > 0) RunUntil(now_us_ + kTickUs);
   RunUntil(now_us_ + kStandDownUs / 2);  // a socket that is closed delivers what it was given
   node.store().Commit(LastBatch(node.shared()));
   node.store().Sync();
@@ -612,7 +616,7 @@ void World::NoteTopology(size_t index) {
 // As a process that has left does before it ends. Its last answers need a while to arrive.
 bool World::HasDrained(size_t index) {
   uint64_t& since_us = idle_since_us_[index];
-  if (since_us == 0 || nodes_[index]->node().pending() > 0) since_us = now_us_;
+  if (since_us == 0 || nodes_[index]->pending() > 0) since_us = now_us_;
   if (now_us_ < since_us + kStandDownUs) return false;
   since_us = 0;
   return true;

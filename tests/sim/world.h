@@ -8,6 +8,7 @@
 #ifndef KINDRED_TESTS_SIM_WORLD_H_
 #define KINDRED_TESTS_SIM_WORLD_H_
 
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -121,6 +122,8 @@ struct WorldOptions {
   uint64_t mark_ms = 250;  // with `as_server`
   // With `moves`: changes are also cancelled. Off, likewise.
   bool cancels = false;
+  // Each node has two event loops. Off, likewise.
+  bool loops = false;
   // An empty node does not join by itself (operator.h).
   bool is_by_hand = false;
   SiteLayout layout;            // with `sites`; one site: as the seed draws it
@@ -262,11 +265,13 @@ class World {
   void Trace(std::string_view what);
 
  private:
+  static constexpr uint32_t kLoops = 2;
+
   struct Link {           // from one node to another: requests go, answers come back
     uint64_t number = 0;  // how many there have been
     bool up = false;
     bool noticed = true;  // that it is not, by who opened it
-    uint64_t last_request_us = 0, last_answer_us = 0;
+    std::array<uint64_t, kLoops> last_request_us{}, last_answer_us{};  // by lane
     std::map<Stream, uint64_t> last_of_stream_us;  // of requests that others pass
     LinkFault fault;
   };
@@ -276,8 +281,10 @@ class World {
   size_t WrongClocksMax() const;
   Link& LinkOf(size_t from, size_t to) { return links_[from * nodes_.size() + to]; }
   bool Lost(size_t from, size_t to);
-  void Deliver(size_t opener, size_t other, bool answer, uint64_t number, Message&& message);
-  void SendOn(size_t opener, size_t other, bool answer, uint64_t number, Message&& message);
+  void Deliver(size_t opener, size_t other, bool answer, uint64_t number, uint32_t lane,
+               Message&& message);
+  void SendOn(size_t opener, size_t other, bool answer, uint64_t number, uint32_t lane,
+              Message&& message);
   uint64_t InPieces(Link& link, size_t from, bool answer, const Message& message, uint64_t at_us);
   void WhenRunning(size_t index, std::function<void()> what);
   void BringUp(size_t from, size_t to);

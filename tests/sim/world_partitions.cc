@@ -28,7 +28,8 @@ void World::BringUp(size_t from, size_t to) {
   }
   ++link.number;
   link.up = true;
-  link.last_request_us = link.last_answer_us = now_us_;
+  link.last_request_us.fill(now_us_);
+  link.last_answer_us.fill(now_us_);
   nodes_[from]->OnLinkUp(to, NowMs(from));
 }
 

@@ -15,6 +15,7 @@ FailureTraits TraitsOf(FailureReason reason) {
   switch (reason) {
     case FailureReason::kNoQuorum:
     case FailureReason::kReadTimeout:
+    case FailureReason::kInDoubt:
       return {FailureOutcome::kRefused, FailureCause::kQuorum};
     case FailureReason::kWriteTimeout:
     case FailureReason::kReplyLost:

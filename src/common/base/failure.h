@@ -35,7 +35,9 @@ enum class FailureReason : uint8_t {
   // them.
   kLacksHistory,   // it cannot tell yet whether an earlier attempt has run
   kNeedsAllSites,  // a write at LOCAL_QUORUM needs a majority of all replicas
-  kLast = kNeedsAllSites,
+
+  kInDoubt,  // a transaction has the key, and its commit record has no majority
+  kLast = kInDoubt,
 };
 
 enum class FailureOutcome : uint8_t {

@@ -33,6 +33,8 @@ std::string ReasonText(const Failure& failure) {
       return QuorumText(failure, "the reply was lost in a failover");
     case FailureReason::kDiskTimeout:
       return QuorumText(failure, "the disk has not answered in time");
+    case FailureReason::kInDoubt:
+      return QuorumText(failure, "a key is locked by a transaction in doubt");
     case FailureReason::kBadAnswer:
       return "ERR another node's answer is not understood";
     case FailureReason::kQueueFull:

@@ -37,6 +37,7 @@ Computation::Computation(const CoordinatorParts& parts, std::span<const Job> job
     JobRun& run = *runs_.emplace_back(std::make_unique<JobRun>());
     run.commands = each.commands;
     run.needs = each.needs;
+    run.client_loop = each.client_loop;
     run.script.scripts = &parts.scripts;
     run.script.queries = each.needs->queries.get();
     run.call = parts.calls.Make(0, &run.lookups, turn);
@@ -173,7 +174,7 @@ bool Computation::writes() const {
 
 JobResult Computation::End(size_t job, uint64_t after, const Turn& turn) {
   JobRun& run = *runs_[job];
-  parts_.events.OnScriptEnded(run.script, turn.loop, turn.out);
+  parts_.events.OnScriptEnded(run.script, run.client_loop, turn.out);
   return {Outcome::kDone, after, std::move(run.reply), run.lookups};
 }
 

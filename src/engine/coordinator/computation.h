@@ -83,6 +83,7 @@ class Computation : public std::enable_shared_from_this<Computation> {
   struct JobRun {
     std::shared_ptr<const Commands> commands;
     std::shared_ptr<ScriptNeeds> needs;
+    uint32_t client_loop = 0;  // whose links keep the order of what it publishes
     ScriptContext script;
     Lookups lookups;
     KeyEvents events;

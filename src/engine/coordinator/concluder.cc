@@ -91,7 +91,10 @@ bool Concluder::IsUnderWay(const std::vector<UndecidedGroup>& groups, const Turn
 
 // Who waits for what is not taken here is refused in time.
 void Concluder::Doubt(std::vector<UndecidedGroup> groups, const Turn& turn) {
-  if (doubts_.size() >= kDoubtsMax) return;
+  const auto has_them = [&](const InDoubt& each) {
+    return each.groups.size() == groups.size() && HasGroups(each.groups, groups);
+  };
+  if (doubts_.size() >= kDoubtsMax || std::ranges::any_of(doubts_, has_them)) return;
   doubts_.push_back(
       {std::move(groups), turn.now_ms + parts_.settings.doubt_ms + turn.view->extra_timeout_ms()});
   tick_doubts_.Want();
@@ -108,10 +111,22 @@ void Concluder::Decide(const std::string& decision, const Turn& turn) {
   // Without an answer whoever is still in doubt asks again.
   const auto hear = [this, decision](JobResult&& result, const Turn& then) {
     deciding_.erase(decision);
-    if (const auto stands = result.Text()) OnVerdict({decision, SaysDone(*stands)}, then);
+    const std::optional<std::string> stands = result.Text();
+    stands.has_value() ? OnVerdict({decision, SaysDone(*stands)}, then)
+                       : OnUnanswered(decision, then);
   };
   parts_.router.SendOwn(CommandOnRecord(turn.topology(), DecideRow(), decision, "dropped"),
                         {.when_durable = true}, hear, turn);
+}
+
+void Concluder::OnUnanswered(const std::string& decision, const Turn& turn) {
+  const ClusterView& view = *turn.view;
+  const ReplicaSet& replicas = view.ReplicasOf(view.VnodeOfRecordKey(decision));
+  if (replicas.IsMajority(view.AliveOf(replicas))) return;
+  for (uint32_t index = 0; index < parts_.stripes.size(); ++index) {
+    std::lock_guard lock(parts_.stripes[index].mutex());
+    parts_.primaries[index].OnInDoubt(decision, turn);
+  }
 }
 
 void Concluder::OnVerdict(const Verdict& verdict, const Turn& turn) {

@@ -63,6 +63,7 @@ class Concluder {
   bool IsUnderWay(const std::vector<UndecidedGroup>& groups, const Turn& turn);
   void Doubt(std::vector<UndecidedGroup> groups, const Turn& turn);
   void AskForDecisions(const std::vector<UndecidedGroup>& groups, const Turn& turn);
+  void OnUnanswered(const std::string& decision, const Turn& turn);
   void TickDoubts(const Turn& turn);
   void DropOrConfirm(const UndecidedGroup& group, const Turn& turn);
   void NoteParts(const std::vector<UndecidedGroup>& kept, const Turn& turn);

@@ -80,12 +80,9 @@ uint64_t KeysChangedBy(std::string_view reply, size_t named) {
 
 }  // namespace
 
-Coordinator::Coordinator(const CoordinatorParts& parts)
-    : parts_(parts),
-      transactions_(parts.settings.waiting_ops_max,
-                    [this](std::vector<Job> jobs, const Turn& turn) {
-                      starter_.Start(std::move(jobs), turn);
-                    }) {}
+Coordinator::Coordinator(const CoordinatorParts& parts, uint32_t loop) : parts_(parts) {
+  parts_.transactions.Attach(loop, &queued_);
+}
 
 Submitted Coordinator::Submit(const Request& request, std::string* reply, const Turn& turn) {
   Submitted at_once{.done = true};
@@ -116,11 +113,11 @@ Submitted Coordinator::Submit(const Request& request, std::string* reply, const 
     case Path::kScript:
       return SubmitScript(request, reply, turn);
     case Path::kSite:
-      std::make_shared<LocalReadRun>(parts_, transactions_, job(), turn)->Run(turn);
+      std::make_shared<LocalReadRun>(parts_, job(), turn)->Run(turn);
       break;
     case Path::kStaged: {
       const Job staged = job();
-      std::make_shared<StagedRun>(parts_, transactions_, staged.commands, staged)->Begin(turn);
+      std::make_shared<StagedRun>(parts_, staged.commands, staged)->Begin(turn);
       break;
     }
     case Path::kNone:
@@ -148,7 +145,7 @@ Job Coordinator::NewJob(const Request& request, uint64_t id, Path path, const Tu
   if (may_split) SplitIfRefused(&job);
   if ((has_many_keys || is_joined) && (row.flags & kFlagWrite) == 0) job.FailAsRead();
   if (path == Path::kSite || path == Path::kStaged) return job;
-  if (MakesCollection(row)) StagedRun::IfTooLarge(parts_, transactions_, job.commands, &job);
+  if (MakesCollection(row)) StagedRun::IfTooLarge(parts_, job.commands, &job);
   job.is_plain = !has_many_keys && row.join == Join::kOneKey;
   if (has_many_keys || row.kind == RowKind::kWrite) job.ExplainNoQuorum(*turn.view);
   if (!as_multi) return job;
@@ -214,9 +211,11 @@ void Coordinator::RunSplit(Request request, Job::Then then, const Turn& turn) {
 }
 
 void Coordinator::RunTransaction(const Request& request, uint64_t id, Job job, const Turn& turn) {
-  const auto run = std::make_shared<GroupRun>(parts_, transactions_, std::move(job));
-  if ((request.row->flags & kFlagBlocking) != 0)
-    run->set_is_abandoned([this, id] { return !clients_.contains(id); });
+  const auto run = std::make_shared<GroupRun>(parts_, std::move(job));
+  if ((request.row->flags & kFlagBlocking) != 0) {
+    const std::weak_ptr<bool> token = clients_[id] = std::make_shared<bool>();
+    run->set_is_abandoned([token] { return token.expired(); });
+  }
   run->RunHere(turn);
 }
 
@@ -253,18 +252,17 @@ Submitted Coordinator::SubmitCompound(const Request& request, const Turn& turn) 
     const Args args = request.commands.front().args;
     const uint8_t db = request.commands.front().db;
     const std::string_view words[] = {MoveRow().name, args[1], args[1], "db", args[2]};
-    StagedRun::IfTooLarge(parts_, transactions_,
-                          LocateCommand(turn.topology(), {&MoveRow(), words, db}, request.protocol),
-                          &job);
+    StagedRun::IfTooLarge(
+        parts_, LocateCommand(turn.topology(), {&MoveRow(), words, db}, request.protocol), &job);
   }
-  const auto run = std::make_shared<GroupRun>(parts_, transactions_, std::move(job));
+  const auto run = std::make_shared<GroupRun>(parts_, std::move(job));
   run->set_gives_way(request.gives_way);
   run->Run(turn);
   return {.id = id};
 }
 
 Job::Then Coordinator::ReplyToClient(uint64_t id) {
-  clients_.insert(id);
+  clients_.try_emplace(id);
   return [this, id](JobResult&& result, const Turn& turn) {
     if (clients_.erase(id) != 0) {
       turn.out->replies.push_back(
@@ -355,7 +353,7 @@ bool Coordinator::Serves(Peer peer, const Turn& turn) const {
 }
 
 void Coordinator::OnTick(const Turn& turn) {
-  transactions_.OnTick(turn);
+  parts_.transactions.OnTick(turn);
   for (; !for_room_.empty() && !WaitsForRoom(for_room_.front(), turn); for_room_.pop_front()) {
     RunForward(std::move(for_room_.front()), turn);
   }

@@ -12,7 +12,6 @@
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
-#include "absl/container/flat_hash_set.h"
 #include "coordinator/coordinator_parts.h"
 #include "coordinator/group_queue.h"
 #include "coordinator/path.h"
@@ -25,7 +24,7 @@ namespace kindred {
 
 class Coordinator {
  public:
-  explicit Coordinator(const CoordinatorParts& parts);
+  Coordinator(const CoordinatorParts& parts, uint32_t loop);
 
   // See Node::Submit; the command is on keys.
   Submitted Submit(const Request& request, std::string* reply, const Turn& turn);
@@ -62,12 +61,15 @@ class Coordinator {
   bool Serves(Peer peer, const Turn& turn) const;
 
   const CoordinatorParts parts_;
+
   TransactionStarter starter_{parts_};
-  GroupQueue transactions_;
+  GroupQueue::OfLoop queued_{
+      [this](std::vector<Job> jobs, const Turn& turn) { starter_.Start(std::move(jobs), turn); }};
   RoomWait room_wait_;
   // A peer's write that waits for room under maxmemory, and those behind it, in their order.
   std::deque<Job> for_room_;
-  absl::flat_hash_set<uint64_t> clients_;           // requests whose replies are waited for
+  // Requests whose replies are waited for. A blocking one has a token, which other loops can watch.
+  absl::flat_hash_map<uint64_t, std::shared_ptr<bool>> clients_;
   absl::flat_hash_map<Peer, uint64_t> leaving_ms_;  // when a member was last seen to be leaving
 };
 

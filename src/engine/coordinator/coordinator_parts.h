@@ -35,6 +35,9 @@
 
 namespace kindred {
 
+class ContendedKeys;
+class GroupQueue;
+
 struct CoordinatorParts {
   const Settings& settings;
   const CommandTable& commands;
@@ -53,6 +56,8 @@ struct CoordinatorParts {
   SlowScripts& slow_scripts;
   ChannelDirectory& channels;
   EventFeed& events;
+  GroupQueue& transactions;
+  ContendedKeys& contended;
   LoopView& view;
   JobIds& ids;
   Waits& waits;

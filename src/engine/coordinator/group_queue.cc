@@ -19,19 +19,26 @@ constexpr size_t kGatheringsMax = 16;
 
 }  // namespace
 
-GroupQueue::GroupQueue(size_t waiting_max, Start start)
-    : queues_(waiting_max), start_(std::move(start)) {}
+GroupQueue::GroupQueue(const Settings& settings)
+    : rules_(settings.rules),
+      loops_(settings.loops),
+      queues_(settings.waiting_ops_max * settings.loops) {}
 
 void GroupQueue::Add(Job job, Locks locks, const Turn& turn) {
-  if (locks.empty()) return start_({std::move(job)}, turn);
+  if (locks.empty()) return loops_[turn.loop]->start({std::move(job)}, turn);
+  for (size_t i = 0; !rules_.queue_across_loops && i < locks.size(); ++i) locks[i] += turn.loop;
   std::ranges::sort(locks);
   locks.erase(std::unique(locks.begin(), locks.end()), locks.end());
-  const auto waiting =
-      std::make_shared<Waiting>(Waiting{std::move(job), std::move(locks), turn.now_ms});
+  Job::Then then = std::exchange(job.then, nullptr);
+  const auto waiting = std::make_shared<Waiting>(
+      Waiting{std::move(job), std::move(locks), turn.now_ms, turn.steady_us});
+
+  std::unique_lock guard(mutex_);
   if (!queues_.Add(waiting)) {
-    const Job& refused = waiting->group;
-    return refused.then(JobResult::Failed({FailureReason::kQueueFull}), turn);
+    guard.unlock();
+    return then(JobResult::Failed({FailureReason::kQueueFull}), turn);
   }
+  loops_[turn.loop]->thens.emplace(waiting->number, std::move(then));
   for (Gathering& each : gatherings_) {
     const auto is_locked = [&](uint64_t lock) {
       return std::ranges::binary_search(each.locks, lock);
@@ -39,6 +46,14 @@ void GroupQueue::Add(Job job, Locks locks, const Turn& turn) {
     if (each.awaited > 0 && std::ranges::any_of(waiting->locks, is_locked)) --each.awaited;
   }
   EndGatherings(turn);
+  guard.unlock();
+  BeginReady(turn);
+}
+
+// A loop without transactions does not wait for another that queues a large one.
+void GroupQueue::OnTick(const Turn& turn) {
+  if (std::unique_lock guard(mutex_, std::try_to_lock); guard.owns_lock()) EndGatherings(turn);
+  BeginReady(turn);
 }
 
 void GroupQueue::EndGatherings(const Turn& turn) {
@@ -47,65 +62,97 @@ void GroupQueue::EndGatherings(const Turn& turn) {
     if (ends) queues_.Release(each.locks);
     return ends;
   });
-  Drain(true, turn);
+  TakeReady(true, turn);
 }
 
-void GroupQueue::End(Running& running, const Turn& turn) {
-  const auto is_awaited = [this](uint64_t lock) {
-    return queues_.AnyWaits(lock, [](const Waiting&) { return true; });
-  };
-  const uint64_t pause_ms = std::min(turn.now_ms - running.since_ms, kGatheringMsMax);
-  const bool gathers = running.has_succeeded && pause_ms > 0 &&
-                       running.size < kJobsTogetherMax / 2 && gatherings_.size() < kGatheringsMax &&
-                       (running.size > 1 || std::ranges::any_of(running.locks, is_awaited));
-  if (gathers) {
-    std::ranges::sort(running.locks);
-    return gatherings_.push_back({std::move(running.locks), running.size, turn.now_ms + pause_ms});
-  }
-  queues_.Release(running.locks);
-  Drain(running.has_succeeded, turn);
+void GroupQueue::TakeReady(bool stops_time, const Turn& turn) {
+  while (const auto first = queues_.Next())
+    loops_[turn.loop]->ready.emplace_back(Gather(first))->stops_time = stops_time;
 }
 
-void GroupQueue::Drain(bool stops_time, const Turn& turn) {
-  if (std::exchange(is_draining_, true)) return;  // a job may end at once
-  while (const auto first = queues_.Next()) Begin(first, stops_time, turn);
-  is_draining_ = false;
-}
-
-void GroupQueue::Begin(const std::shared_ptr<Waiting>& first, bool stops_time, const Turn& turn) {
-  const auto running = std::make_shared<Running>(Running{first->locks});
-  std::vector<std::shared_ptr<Waiting>> batch = {first};
+std::shared_ptr<GroupQueue::Batch> GroupQueue::Gather(const std::shared_ptr<Waiting>& first) {
+  auto batch = std::make_shared<Batch>(Batch{{first}, first->locks});
   size_t bytes = first->group.commands->ArgumentBytes();
   queues_.Gather(first, [&](const auto& next, std::span<const uint64_t> new_locks) {
     const bool fits =
-        batch.size() < kJobsTogetherMax && bytes < kBytesTogetherMax &&
-        (new_locks.empty() || running->locks.size() + new_locks.size() <= kLocksTogetherMax);
+        batch->waiting.size() < kJobsTogetherMax && bytes < kBytesTogetherMax &&
+        (new_locks.empty() || batch->locks.size() + new_locks.size() <= kLocksTogetherMax);
     if (!fits || !MayRunTogether(first->group, next->group)) return false;
-    batch.push_back(next);
+    batch->waiting.push_back(next);
     bytes += next->group.commands->ArgumentBytes();
-    running->locks.insert(running->locks.end(), new_locks.begin(), new_locks.end());
+    batch->locks.insert(batch->locks.end(), new_locks.begin(), new_locks.end());
     return true;
   });
+  return batch;
+}
 
-  running->jobs = running->size = batch.size();
-  running->since_ms = turn.now_ms;
+void GroupQueue::BeginReady(const Turn& turn) {
+  OfLoop& own = *loops_[turn.loop];
+  if (std::exchange(own.is_beginning, true)) return;  // a job may end at once
+  for (; !own.ready.empty(); own.ready.pop_front()) {
+    const std::shared_ptr<Batch>& batch = own.ready.front();
+    turn.RunOn(LoopFor(*batch, turn), [this, batch](const Turn& there) { Begin(batch, there); });
+  }
+  own.is_beginning = false;
+}
+
+// This loop may have stood still since it read its clock. It would then take an expired lease for
+// valid, and a job that has come meanwhile could miss an acknowledged write.
+uint32_t GroupQueue::LoopFor(const Batch& batch, const Turn& turn) const {
+  const Waiting& latest = **std::ranges::max_element(batch.waiting, {}, &Waiting::since_us);
+  const bool is_behind = turn.steady_us < latest.since_us || turn.now_ms < latest.since_ms;
+  return is_behind && rules_.run_after_arrival ? latest.group.client_loop : turn.loop;
+}
+
+void GroupQueue::Begin(const std::shared_ptr<Batch>& batch, const Turn& turn) {
+  batch->jobs = batch->size = batch->waiting.size();
+  batch->since_ms = turn.now_ms;
   std::vector<Job> jobs;
-  for (const auto& waiting : batch) {
-    Job& job = waiting->group;
-    job.then = [this, running, then = std::move(job.then)](JobResult&& result, const Turn& later) {
+  for (const auto& waiting : std::exchange(batch->waiting, {})) {
+    Job job = std::move(waiting->group);
+    job.then = [this, batch, loop = job.client_loop, number = waiting->number](JobResult&& result,
+                                                                               const Turn& later) {
       if (result.outcome == Outcome::kDone || result.outcome == Outcome::kWants)
-        running->has_succeeded = true;
-      then(std::move(result), later);
-      if (--running->jobs == 0) End(*running, later);
+        batch->has_succeeded = true;
+      Answer(loop, number, std::move(result), later);
+      if (--batch->jobs == 0) End(*batch, later);
     };
-    if (stops_time && waiting->since_ms < turn.now_ms) ExtendDeadline(&job.deadline_ms, turn);
-    if (stops_time || job.deadline_ms > turn.now_ms) {
-      jobs.push_back(std::move(waiting->group));
+    if (batch->stops_time && waiting->since_ms < turn.now_ms)
+      ExtendDeadline(&job.deadline_ms, turn);
+    if (batch->stops_time || job.deadline_ms > turn.now_ms) {
+      jobs.push_back(std::move(job));
     } else {
       job.then(JobResult::Failed(Failure::NoQuorum(0, job.WriteNeed(*turn.view))), turn);
     }
   }
-  if (!jobs.empty()) start_(std::move(jobs), turn);
+  if (!jobs.empty()) loops_[turn.loop]->start(std::move(jobs), turn);
+}
+
+void GroupQueue::Answer(uint32_t loop, uint64_t number, JobResult&& result, const Turn& turn) {
+  turn.RunOn(loop, [this, number, result = std::move(result)](const Turn& there) mutable {
+    const auto then = loops_[there.loop]->thens.extract(number);
+    CHECK(!then.empty());
+    then.mapped()(std::move(result), there);
+  });
+}
+
+void GroupQueue::End(Batch& batch, const Turn& turn) {
+  const auto is_awaited = [this](uint64_t lock) {
+    return queues_.AnyWaits(lock, [](const Waiting&) { return true; });
+  };
+  const uint64_t pause_ms = std::min(turn.now_ms - batch.since_ms, kGatheringMsMax);
+  std::unique_lock guard(mutex_);
+  const bool gathers = batch.has_succeeded && pause_ms > 0 && batch.size < kJobsTogetherMax / 2 &&
+                       gatherings_.size() < kGatheringsMax &&
+                       (batch.size > 1 || std::ranges::any_of(batch.locks, is_awaited));
+  if (gathers) {
+    std::ranges::sort(batch.locks);
+    return gatherings_.push_back({std::move(batch.locks), batch.size, turn.now_ms + pause_ms});
+  }
+  queues_.Release(batch.locks);
+  TakeReady(batch.has_succeeded, turn);
+  guard.unlock();
+  BeginReady(turn);
 }
 
 }  // namespace kindred

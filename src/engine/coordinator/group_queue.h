@@ -1,4 +1,4 @@
-// Where the transactions of one coordinator wait for each other, in their order. They *lock* their
+// Where the transactions of one node wait for each other, in their order. They *lock* their
 // keys. Those that have gathered behind the same locks start together and share a decision, instead
 // of making each other begin anew (coordinator/transaction_run.h). They keep the locks until all of
 // them have ended.
@@ -9,17 +9,23 @@
 //
 // If those ahead of a job succeed, its time begins when it starts.
 //
-// Owned by its loop's Coordinator.
+// A batch has jobs of any loops, and runs on the loop that finds it ready. Each job ends on its own
+// loop.
+//
+// Threads: has its own lock, under which no callback runs; every loop may call every method.
 #ifndef KINDRED_COORDINATOR_GROUP_QUEUE_H_
 #define KINDRED_COORDINATOR_GROUP_QUEUE_H_
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/container/inlined_vector.h"
 #include "coordinator/group_job.h"
 #include "primary/key_queues.h"
@@ -28,27 +34,45 @@
 namespace kindred {
 
 class GroupQueue {
+  struct Batch;
+
  public:
   using Locks = absl::InlinedVector<uint64_t, 2>;  // hashes; two that collide only wait
   // Has to end each of the jobs, maybe at once.
   using Start = std::function<void(std::vector<Job> jobs, const Turn&)>;
 
-  GroupQueue(size_t waiting_max, Start start);
+  // What one loop owns of the queue, and alone uses.
+  struct OfLoop {
+    Start start;
+    absl::flat_hash_map<uint64_t, Job::Then> thens = {};  // by Waiting::number
+    std::deque<std::shared_ptr<Batch>> ready = {};
+    bool is_beginning = false;
+  };
+
+  // `settings` outlives it.
+  explicit GroupQueue(const Settings& settings);
+
+  // Before the loop runs. `own` lives for as long as it does.
+  void Attach(uint32_t loop, OfLoop* own) { loops_.at(loop) = own; }
 
   // Without locks it starts at once, by itself.
   void Add(Job job, Locks locks, const Turn& turn);
-  void OnTick(const Turn& turn) { EndGatherings(turn); }
+  void OnTick(const Turn& turn);
 
  private:
   struct Waiting {
-    Job group;
+    Job group;  // its `then` stays with its loop
     Locks locks;
     uint64_t since_ms = 0;
+    uint64_t since_us = 0;              // by Turn::steady_us
     uint64_t number = 0;                // see KeyQueues,
     uint64_t deadline_ms = UINT64_MAX;  // which is not to end it
   };
-  struct Running {
+  // Of the loop that runs it.
+  struct Batch {
+    std::vector<std::shared_ptr<Waiting>> waiting;  // until it begins
     Locks locks;
+    bool stops_time = false;
     size_t jobs = 0;  // that have not ended
     bool has_succeeded = false;
     size_t size = 0;
@@ -60,15 +84,23 @@ class GroupQueue {
     uint64_t until_ms = 0;
   };
 
-  void End(Running& running, const Turn& turn);
+  // REQUIRES, for these three: mutex_
   void EndGatherings(const Turn& turn);
-  void Drain(bool stops_time, const Turn& turn);
-  void Begin(const std::shared_ptr<Waiting>& first, bool stops_time, const Turn& turn);
+  void TakeReady(bool stops_time, const Turn& turn);
+  std::shared_ptr<Batch> Gather(const std::shared_ptr<Waiting>& first);
 
+  void BeginReady(const Turn& turn);
+  uint32_t LoopFor(const Batch& batch, const Turn& turn) const;
+  void Begin(const std::shared_ptr<Batch>& batch, const Turn& turn);
+  void Answer(uint32_t loop, uint64_t number, JobResult&& result, const Turn& turn);
+  void End(Batch& batch, const Turn& turn);
+
+  const Rules& rules_;
+  std::vector<OfLoop*> loops_;
+
+  std::mutex mutex_;
   KeyQueues<Waiting, &Waiting::locks> queues_;
-  const Start start_;
   std::vector<Gathering> gatherings_;
-  bool is_draining_ = false;
 };
 
 }  // namespace kindred

@@ -6,6 +6,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "base/hash.h"
+#include "coordinator/group_queue.h"
 #include "coordinator/key_discovery.h"
 #include "coordinator/locked_run.h"
 #include "coordinator/query_run.h"
@@ -64,8 +65,7 @@ std::shared_ptr<const Commands> WithCalls(
 
 }  // namespace
 
-GroupRun::GroupRun(const CoordinatorParts& parts, GroupQueue& transactions, Job job)
-    : parts_(parts), transactions_(transactions), job_(std::move(job)) {
+GroupRun::GroupRun(const CoordinatorParts& parts, Job job) : parts_(parts), job_(std::move(job)) {
   needs_->choices.seed = parts.ids.Next() ^ parts.clock.actor();
 }
 
@@ -96,11 +96,12 @@ bool GroupRun::HasOneVnode(const Turn& turn) const {
 void GroupRun::RunHere(const Turn& turn) {
   Job group = WithNeeds(Attempt(), needs_);
   group.is_abandoned = is_abandoned_;
+  group.client_loop = turn.loop;
   group.consistency.strict = true;  // what it reads it writes with a guard
   if (turn.view->is_alone())
     return std::make_shared<LockedRun>(parts_, std::move(group), turn)->Run(turn);
   GroupQueue::Locks locks = LocksOf(group, parts_.settings.rules);
-  transactions_.Add(std::move(group), std::move(locks), turn);
+  parts_.transactions.Add(std::move(group), std::move(locks), turn);
 }
 
 Job GroupRun::Attempt() {

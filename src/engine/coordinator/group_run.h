@@ -23,15 +23,13 @@
 
 #include "coordinator/coordinator_parts.h"
 #include "coordinator/group_job.h"
-#include "coordinator/group_queue.h"
 #include "request/job.h"
 
 namespace kindred {
 
 class GroupRun : public std::enable_shared_from_this<GroupRun> {
  public:
-  // `transactions` starts TransactionRuns, and outlives it.
-  GroupRun(const CoordinatorParts& parts, GroupQueue& transactions, Job job);
+  GroupRun(const CoordinatorParts& parts, Job job);
 
   // See Job.
   void set_is_abandoned(std::function<bool()> is_abandoned) {
@@ -56,7 +54,6 @@ class GroupRun : public std::enable_shared_from_this<GroupRun> {
   void Refuse(std::string_view error, const Turn& turn);
 
   const CoordinatorParts& parts_;
-  GroupQueue& transactions_;
   Job job_;
   std::function<bool()> is_abandoned_;
   const std::shared_ptr<ScriptNeeds> needs_ = std::make_shared<ScriptNeeds>();

@@ -16,10 +16,8 @@ constexpr uint32_t kLocalTriesMax = 16;
 
 }  // namespace
 
-LocalReadRun::LocalReadRun(const CoordinatorParts& parts, GroupQueue& transactions, Job job,
-                           const Turn& turn)
+LocalReadRun::LocalReadRun(const CoordinatorParts& parts, Job job, const Turn& turn)
     : parts_(parts),
-      transactions_(transactions),
       job_(WithNeeds(std::move(job), std::make_shared<ScriptNeeds>())),
       keys_({&job_, 1}, turn.topology()) {}
 
@@ -86,7 +84,7 @@ void LocalReadRun::OnComputed(Computation& computation, const Turn& turn) {
 // The other collections stay as they were read, or all would have to be quiet at the same time.
 void LocalReadRun::ReadOwnersAgain(const std::vector<ScriptWants::Key>& pages, const Turn& turn) {
   if (++tries_ == kLocalTriesMax)
-    return std::make_shared<GroupRun>(parts_, transactions_, std::move(job_))->Run(turn);
+    return std::make_shared<GroupRun>(parts_, std::move(job_))->Run(turn);
   std::set<std::string> owners;
   for (const ScriptWants::Key& page : pages) {
     std::string key;

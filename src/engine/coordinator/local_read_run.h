@@ -22,15 +22,14 @@
 #include "coordinator/computation.h"
 #include "coordinator/coordinator_parts.h"
 #include "coordinator/group_job.h"
-#include "coordinator/group_queue.h"
 #include "coordinator/record_fetch.h"
 
 namespace kindred {
 
 class LocalReadRun : public std::enable_shared_from_this<LocalReadRun> {
  public:
-  // `transactions` outlives it. REQUIRES: the job is one kManyKeys command without kFlagWrite.
-  LocalReadRun(const CoordinatorParts& parts, GroupQueue& transactions, Job job, const Turn& turn);
+  // REQUIRES: the job is one kManyKeys command without kFlagWrite.
+  LocalReadRun(const CoordinatorParts& parts, Job job, const Turn& turn);
 
   void Run(const Turn& turn);
 
@@ -42,7 +41,6 @@ class LocalReadRun : public std::enable_shared_from_this<LocalReadRun> {
   void ReadOwnersAgain(const std::vector<ScriptWants::Key>& pages, const Turn& turn);
 
   const CoordinatorParts& parts_;
-  GroupQueue& transactions_;
   Job job_;
   const GroupKeys keys_;
   Computation::PageCopies records_;               // of the keys, too

@@ -32,17 +32,17 @@ std::string BytesOf(const Change& change) {
 
 }  // namespace
 
-void StagedRun::IfTooLarge(const CoordinatorParts& parts, GroupQueue& transactions,
-                           std::shared_ptr<const Commands> command, Job* job) {
-  job->then = [&parts, &transactions, command = std::move(command), whole = *job](
-                  JobResult&& result, const Turn& turn) {
+void StagedRun::IfTooLarge(const CoordinatorParts& parts, std::shared_ptr<const Commands> command,
+                           Job* job) {
+  job->then = [&parts, command = std::move(command), whole = *job](JobResult&& result,
+                                                                   const Turn& turn) {
     // Only a large transaction gets so much more time than a request.
     const bool was_too_slow = result.outcome == Outcome::kRefused &&
                               result.failure.lacks_quorum() &&
                               turn.now_ms > whole.deadline_ms + parts.settings.request_timeout_ms;
     if (!IsErrorReply(result.reply, kTooManyPagesChanged) && !was_too_slow)
       return whole.then(std::move(result), turn);
-    std::make_shared<StagedRun>(parts, transactions, command, whole)->Begin(turn);
+    std::make_shared<StagedRun>(parts, command, whole)->Begin(turn);
   };
 }
 
@@ -52,12 +52,9 @@ bool StagedRun::IsLargeRestore(const CommandRow& row, Args args) {
          args[3].front() != kTypeOfStrings;
 }
 
-StagedRun::StagedRun(const CoordinatorParts& parts, GroupQueue& transactions,
-                     std::shared_ptr<const Commands> command, Job job)
-    : parts_(parts),
-      transactions_(transactions),
-      command_(std::move(command)),
-      job_(std::move(job)) {}
+StagedRun::StagedRun(const CoordinatorParts& parts, std::shared_ptr<const Commands> command,
+                     Job job)
+    : parts_(parts), command_(std::move(command)), job_(std::move(job)) {}
 
 void StagedRun::Begin(const Turn& turn) {
   seen_.clear();
@@ -213,7 +210,7 @@ void StagedRun::Commit(const Record& anchor, const Turn& turn) {
     self->OnCommitted(std::move(result), then);
   };
   const auto all = LocateCommands(turn.topology(), writes, watches, true, 2);
-  std::make_shared<GroupRun>(parts_, transactions_, Part(all, end, turn))->Run(turn);
+  std::make_shared<GroupRun>(parts_, Part(all, end, turn))->Run(turn);
 }
 
 // A command that has overwritten one value would overwrite any, so that key may change meanwhile.
@@ -321,7 +318,7 @@ void StagedRun::RunUnstaged(bool as_multi, const Turn& turn) {
     const Request::Command command{only.row, only.args.args(), only.db};
     part.commands = LocateCommands(turn.topology(), {&command, 1}, {}, true, command_->protocol);
   }
-  std::make_shared<GroupRun>(parts_, transactions_, std::move(part))->Run(turn);
+  std::make_shared<GroupRun>(parts_, std::move(part))->Run(turn);
 }
 
 void StagedRun::Refuse(const JobResult& result, const Turn& turn) {

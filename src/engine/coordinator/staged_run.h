@@ -25,7 +25,7 @@
 #include <vector>
 
 #include "coordinator/coordinator_parts.h"
-#include "coordinator/group_queue.h"
+#include "coordinator/group_job.h"
 #include "coordinator/record_fetch.h"
 #include "coordinator/staged_pages.h"
 #include "request/job.h"
@@ -36,15 +36,14 @@ class StagedRun : public std::enable_shared_from_this<StagedRun> {
  public:
   // If `job` is refused for the pages that it would change, or they take too long, `command` is
   // staged in its place. That does the same, and MakesCollection.
-  static void IfTooLarge(const CoordinatorParts& parts, GroupQueue& transactions,
-                         std::shared_ptr<const Commands> command, Job* job);
+  static void IfTooLarge(const CoordinatorParts& parts, std::shared_ptr<const Commands> command,
+                         Job* job);
 
   // Such a one is staged without a first try. It has no source that could change, and only to
   // parse it would hold up the primary.
   static bool IsLargeRestore(const CommandRow& row, Args args);
 
-  StagedRun(const CoordinatorParts& parts, GroupQueue& transactions,
-            std::shared_ptr<const Commands> command, Job job);
+  StagedRun(const CoordinatorParts& parts, std::shared_ptr<const Commands> command, Job job);
 
   void Begin(const Turn& turn);
 
@@ -93,7 +92,6 @@ class StagedRun : public std::enable_shared_from_this<StagedRun> {
   void Refuse(const JobResult& result, const Turn& turn);
 
   const CoordinatorParts& parts_;
-  GroupQueue& transactions_;
   const std::shared_ptr<const Commands> command_;
   const Job job_;
   uint32_t tries_ = 0;

@@ -63,10 +63,9 @@ size_t CountChangedKeys(const GroupKeys& keys, std::span<const Change> changes) 
 
 }  // namespace
 
-TransactionRun::TransactionRun(const CoordinatorParts& parts, ContendedKeys& contended,
-                               std::vector<Job> jobs, const Turn& turn)
+TransactionRun::TransactionRun(const CoordinatorParts& parts, std::vector<Job> jobs,
+                               const Turn& turn)
     : parts_(parts),
-      contended_(contended),
       jobs_(std::move(jobs)),
       terms_(jobs_.front().Part(jobs_.front().commands, nullptr)),
       reads_(jobs_, turn.topology()) {
@@ -80,7 +79,7 @@ void TransactionRun::Start(const Turn& turn) {
     reads_.MarkBlindKeys(jobs_, parts_.settings.rules);
   // A wide segment may queue for one key, such as that of a list.
   const auto is_contended = [&](const std::string& key) {
-    return contended_.Has(key, turn.now_ms);
+    return parts_.contended.Has(key, turn.now_ms);
   };
   const bool competes = std::ranges::count_if(reads_.keys().record_keys(), is_contended) > 1;
   if (competes && Dismiss(GivesWay, GaveWay(), turn)) return Restart(turn);
@@ -124,6 +123,10 @@ void TransactionRun::Ask(Part::Step step, std::vector<size_t> keys, Next next, c
       ->Start(turn);
 }
 
+bool TransactionRun::is_large() const {
+  return reads_.size() > kQuickBatchKeysMax || std::ranges::any_of(jobs_, IsLarge);
+}
+
 Effort TransactionRun::effort() const {
   uint64_t bytes = 0;
   for (const Record& record : reads_.records()) {
@@ -132,8 +135,7 @@ Effort TransactionRun::effort() const {
   if (computation_ != nullptr) {
     for (const Change& change : computation_->changes()) bytes += change.bytes.size();
   }
-  const bool is_large = reads_.size() > kQuickBatchKeysMax || std::ranges::any_of(jobs_, IsLarge);
-  return {.transaction_keys = is_large ? reads_.size() : 0,
+  return {.transaction_keys = is_large() ? reads_.size() : 0,
           .value_bytes = bytes < TimeoutExtension::kLargeBytes ? 0 : bytes,
           .tries = restarts_};
 }
@@ -155,7 +157,7 @@ void TransactionRun::Read(const Turn& turn) {
   absl::flat_hash_set<uint16_t> slots;
   const bool locks_all = conflicts_ >= (RunsAlone(jobs_.front()) ? 1 : kLocksAllAfter);
   for (const std::string& key : reads_.keys().record_keys()) {
-    if (locks_all || (!jobs_.front().needs->is_slow && contended_.Has(key, turn.now_ms)))
+    if (locks_all || (!jobs_.front().needs->is_slow && parts_.contended.Has(key, turn.now_ms)))
       slots.insert(SplitRecordKey(key)->slot);
   }
   std::vector<size_t> elsewhere;
@@ -185,7 +187,8 @@ void TransactionRun::OnLocked(Votes&& votes, const Turn& turn) {
     reads_.Set(key, std::move(record));
     // Jobs have gathered, so the key is still in demand.
     const std::string& name = reads_.keys()[key];
-    if (jobs_.size() > 1 && contended_.Has(name, turn.now_ms)) contended_.Note(name, turn.now_ms);
+    if (jobs_.size() > 1 && parts_.contended.Has(name, turn.now_ms))
+      parts_.contended.Note(name, turn.now_ms);
   }
   // Those that it has waited for may have written its other keys, too.
   const bool has_waited = attempt_.discoveries == 0 && reads_.size() <= kOwnKeysMax;
@@ -215,7 +218,7 @@ void TransactionRun::Compute(const Turn& turn) {
                             const std::string& record_key) {
     const bool has_room = KeyCountOf(jobs_[job]) < Share::kKeysMax &&
                           reads_.size() + computation_->discovered().size() < kOwnKeysMax;
-    if (!has_room || contended_.Has(record_key, turn.now_ms)) return std::optional<Record>();
+    if (!has_room || parts_.contended.Has(record_key, turn.now_ms)) return std::optional<Record>();
     std::optional<Record> own = parts_.own_copy.DecidedRecord(record_key, turn);
     if (own.has_value()) jobs_[job].needs->AddKeys({&key, 1});
     return own;
@@ -354,7 +357,7 @@ void TransactionRun::OnDecided(CommitRecord::Result result, const Turn& turn) {
   switch (result) {
     case CommitRecord::Result::kCommitted:
       TellVerdict(true, turn);
-      return std::ranges::any_of(jobs_, IsLarge) ? AwaitPrimaries(turn) : Finish(turn);
+      return is_large() ? AwaitPrimaries(turn) : Finish(turn);
     case CommitRecord::Result::kAborted:
       return Restart(turn);
     case CommitRecord::Result::kExpired:
@@ -373,7 +376,14 @@ void TransactionRun::TellVerdict(bool is_committed, const Turn& turn) {
         is_committed ? CountChangedKeys(reads_.keys(), computation_->changes()) : kPartsDropped;
     parts_.events.TellEndOfParts(tag, decision_.is_open() ? keys : 0, turn);
   }
-  decision_.Close(reads_.keys().record_keys(), is_committed, turn);
+  // A client's next DBSIZE or SCAN takes the links of its own loop, and must not pass the verdict.
+  absl::InlinedVector<uint32_t, 4> lanes = {turn.loop};
+  for (const Job& each : jobs_) {
+    if (is_committed && parts_.settings.rules.tell_client_lanes &&
+        std::ranges::count(lanes, each.client_loop) == 0)
+      lanes.push_back(each.client_loop);
+  }
+  decision_.Close(reads_.keys().record_keys(), is_committed, lanes, turn);
 }
 
 // --- finish
@@ -398,7 +408,7 @@ void TransactionRun::Finish(const Turn& turn) {
     for (size_t i = 0; i < jobs_.size(); ++i) {
       JobResult result = computation_->End(i, std::max(after, after_), then);
       TellNotifications(parts_.channels, computation_->events(i), then.topology().databases(),
-                        then.loop, then.out, parts_.events.DeliveryIn(*then.view));
+                        jobs_[i].client_loop, then.out, parts_.events.DeliveryIn(*then.view));
       jobs_[i].then(std::move(result), then);
     }
   };
@@ -422,10 +432,10 @@ void TransactionRun::OnConflict(std::span<const size_t> keys, const Turn& turn) 
   const auto is_blind = [this](size_t key) { return reads_.is_blind(key); };
   if (std::ranges::any_of(keys, is_blind)) {
     for (const size_t key : reads_.Where(is_blind))
-      contended_.Note(reads_.keys()[key], turn.now_ms);
+      parts_.contended.Note(reads_.keys()[key], turn.now_ms);
   }
   for (const size_t key : keys) {
-    contended_.Note(reads_.keys()[key], turn.now_ms);
+    parts_.contended.Note(reads_.keys()[key], turn.now_ms);
     if (!is_blind(key)) reads_.Forget(key);
   }
   ++conflicts_;
@@ -445,10 +455,10 @@ void TransactionRun::OnFailure(const JobResult& result, std::span<const size_t> 
     return std::ranges::any_of(
         keys, [&](size_t key) { return its.Find(reads_.keys()[key]).has_value(); });
   };
-  Dismiss(
-      has_key,
-      is_unknown || result.failure.lacks_quorum() ? NoQuorumFor(terms_, turn) : result.AsRefusal(),
-      turn);
+  const bool lacks_quorum =
+      result.failure.lacks_quorum() && result.failure.reason != FailureReason::kInDoubt;
+  Dismiss(has_key, is_unknown || lacks_quorum ? NoQuorumFor(terms_, turn) : result.AsRefusal(),
+          turn);
   // The router gives a client's jobs more time if their replicas respond, and only then.
   terms_.deadline_ms = std::max(terms_.deadline_ms, turn.now_ms);
   Restart(turn);

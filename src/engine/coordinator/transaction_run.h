@@ -35,8 +35,7 @@ namespace kindred {
 class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
  public:
   // REQUIRES: the jobs MayRunTogether
-  TransactionRun(const CoordinatorParts& parts, ContendedKeys& contended, std::vector<Job> jobs,
-                 const Turn& turn);
+  TransactionRun(const CoordinatorParts& parts, std::vector<Job> jobs, const Turn& turn);
 
   void Start(const Turn& turn);
 
@@ -45,6 +44,7 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
 
   // `next` follows only if all shares have voted yes.
   void Ask(Part::Step step, std::vector<size_t> keys, Next next, const Turn& turn);
+  bool is_large() const;
   Effort effort() const;
   bool IsLeased(size_t key, const Turn& turn) const;
 
@@ -82,7 +82,6 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
   void ReadAt(uint64_t at_ms, const Turn& turn);
 
   const CoordinatorParts& parts_;
-  ContendedKeys& contended_;
   std::vector<Job> jobs_;                  // that have not ended
   Job terms_;                              // of its parts
   const uint64_t writer_ = terms_.writer;  // of its jobs

@@ -49,7 +49,7 @@ void TransactionStarter::EndTurn(const Turn& turn) {
 bool TransactionStarter::MayShare(const Job& job, const Turn& turn) const {
   const Commands& commands = *job.commands;
   const auto is_contended = [&](const std::string& key) {
-    return contended_.Has(key, turn.now_ms);
+    return parts_.contended.Has(key, turn.now_ms);
   };
   const auto has_majority = [&view = *turn.view](const std::string& key) {
     const ReplicaSet& replicas = view.ReplicasOf(view.VnodeOfRecordKey(key));
@@ -62,7 +62,7 @@ bool TransactionStarter::MayShare(const Job& job, const Turn& turn) const {
 }
 
 void TransactionStarter::Run(std::vector<Job> jobs, const Turn& turn) {
-  std::make_shared<TransactionRun>(parts_, contended_, std::move(jobs), turn)->Start(turn);
+  std::make_shared<TransactionRun>(parts_, std::move(jobs), turn)->Start(turn);
 }
 
 }  // namespace kindred

@@ -34,7 +34,6 @@ class TransactionStarter {
   void Run(std::vector<Job> jobs, const Turn& turn);
 
   const CoordinatorParts& parts_;
-  ContendedKeys contended_;
   std::vector<Job> waiting_;  // for the end of the turn; no two have the same key
 };
 

@@ -1,12 +1,14 @@
-// The keys on which transactions of this coordinator have lately lost to others. The next ones
+// The keys on which transactions of this node have lately lost to others. The next ones
 // queue for them from the start, since a lost try costs a dropped part in each of its other vnodes.
 //
-// Owned by its loop's TransactionStarter.
+// Threads: has its own lock; every loop may call every method.
 #ifndef KINDRED_LOOP_CONTENDED_KEYS_H_
 #define KINDRED_LOOP_CONTENDED_KEYS_H_
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <mutex>
 #include <string_view>
 
 #include "absl/container/flat_hash_map.h"
@@ -24,6 +26,8 @@ class ContendedKeys {
   static constexpr size_t kKeysMax = 16'384;
   static constexpr uint64_t kRememberedMs = 2000;
 
+  std::atomic<uint64_t> any_until_ms_{0};  // spares the lock while nothing is contended
+  mutable std::mutex mutex_;
   absl::flat_hash_map<uint64_t, uint64_t> until_ms_;  // by hash
 };
 

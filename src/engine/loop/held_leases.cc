@@ -21,15 +21,17 @@ bool HeldLeases::Cover(const Stripe& stripe, CachedRecord& entry, uint32_t vnode
       entry.generation == deps_.generations.Of(vnode) ||
       (deps_.generations.IsWhole(vnode) && entry.pins == 0 && stripe.UndecidedOf(entry).empty());
   return is_validated && deps_.generations.view_version() == turn.view->version() &&
-         IsSettled(entry) && Covers(vnode, turn);
+         IsSettled(entry, vnode) && Covers(vnode, turn);
 }
 
 // A version that is not decided may yet be overtaken by one that a majority has, and this node not.
-bool HeldLeases::IsSettled(CachedRecord& entry) const {
+bool HeldLeases::IsSettled(CachedRecord& entry, uint32_t vnode) const {
   if (entry.settled || !deps_.settings.rules.confirm_undecided) return true;
   const Version* newest = Newest(entry.record);
-  entry.settled = newest == nullptr || !newest->guarded ||
-                  deps_.clock.IsDecided(newest->dot, deps_.store.durable());
+  entry.settled =
+      newest == nullptr || !newest->guarded ||
+      (entry.pins == 0 && deps_.generations.IsSettledByRoots(vnode, newest->dot.time)) ||
+      deps_.clock.IsDecided(newest->dot, deps_.store.durable());
   return entry.settled;
 }
 

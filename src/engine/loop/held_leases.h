@@ -51,7 +51,7 @@ class HeldLeases {
   bool Cover(const Stripe& stripe, CachedRecord& entry, uint32_t vnode, const Turn& turn);
 
   // Whether its newest version is known to be decided. REQUIRES: the same lock.
-  bool IsSettled(CachedRecord& entry) const;
+  bool IsSettled(CachedRecord& entry, uint32_t vnode) const;
 
   // What was wanted since the last turn is asked for.
   bool WantsEndTurn() const;

@@ -129,7 +129,7 @@ void FrameReceiver::GuardOne(Stripe& stripe, const Entry& entry, const Turn& tur
   CachedRecord* const record = held->entries().front();
   if (!FitsBatch(write, record)) CommitBatch(turn);
 
-  const uint64_t id = write.id;
+  const uint64_t id = write.id, time = write.items.front().dot.time;
   const bool expires = IsExpiry(write.items.front(), record->record, turn.time_ms);
   const Rules& rules = deps_.rules;
   GuardResult result = Guard(stripe, held->entries(), entry.vnode, std::move(write),
@@ -143,6 +143,7 @@ void FrameReceiver::GuardOne(Stripe& stripe, const Entry& entry, const Turn& tur
   if (expires) deps_.counters.NoteExpired();
   Acknowledge(id, AckFrame::kTaken, result.after);
   if (result.what == What::kKept) return;
+  if (rules.settle_present) deps_.generations.OnGuardedWrite(entry.vnode, time);
   ++record->pins;
   batch_.push_back({&stripe, record, std::move(result.next)});
   taken_.push_back(&entry);

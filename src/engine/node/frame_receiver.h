@@ -25,6 +25,7 @@
 #include "replica/changes.h"
 #include "request/settings.h"
 #include "request/turn.h"
+#include "state/cache_generations.h"
 #include "state/cluster_state.h"
 #include "state/disk_health.h"
 #include "state/dot_clock.h"
@@ -46,6 +47,7 @@ class FrameReceiver {
     const DiskHealth& disk;
     FlushWatermarks& flushes;
     Changes& changes;
+    CacheGenerations& generations;
     LeaseKeeper& lease_keeper;
     InfoCounters& counters;
     RecordLoader& loader;

@@ -500,6 +500,12 @@ void Node::OnHandover(Outbox::Handover handover, uint64_t now_ms) {
   SettleHandovers(turn);
 }
 
+void Node::OnPost(const Outbox::Post& post, uint64_t now_ms) {
+  const Turn turn = TurnAt(now_ms);
+  post.run(turn);
+  SettleHandovers(turn);
+}
+
 // --- links, disk, time
 
 void Node::OnLinkUp(Peer peer, uint64_t now_ms) {

@@ -101,6 +101,7 @@ class Node {
   void OnLinkUp(Peer peer, uint64_t now_ms);    // our link of this loop to `peer` is ready
   void OnLinkDown(Peer peer, uint64_t now_ms);  // it broke
   void OnHandover(Outbox::Handover handover, uint64_t now_ms);
+  void OnPost(const Outbox::Post& post, uint64_t now_ms);
   void OnLoaded(const std::string& key, Found found, std::string_view value, uint64_t now_ms);
   void OnScanned(uint64_t ticket, Page page, uint64_t now_ms);
   void OnSynced(uint64_t round, uint64_t now_ms);

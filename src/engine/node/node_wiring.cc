@@ -14,8 +14,8 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
       waits_(ids_),
       loader_(shared.stripes(), shared.clock(), shared.lease_keeper(), outbox_),
       frames_({shared.settings().rules, shared.stripes(), shared.clock(), shared.cluster(),
-               shared.disk(), shared.flushes(), shared.changes(), shared.lease_keeper(),
-               shared.counters(), loader_},
+               shared.disk(), shared.flushes(), shared.changes(), shared.generations(),
+               shared.lease_keeper(), shared.counters(), loader_},
               [this](Peer from, LinkId link, Guarded write, const Turn& turn) {
                 Dispatch(from, link, std::move(write), turn);
               }),
@@ -64,6 +64,8 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
                     shared.slow_scripts(),
                     shared.channels(),
                     shared.events(),
+                    shared.transactions(),
+                    shared.contended_keys(),
                     view_,
                     ids_,
                     waits_,
@@ -77,7 +79,8 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
                     read_frames_,
                     concluder_,
                     keyspace_,
-                    shared.counters()}),
+                    shared.counters()},
+                   loop),
       far_counts_(shared.counters()),
       snapshot_rounds_(
           {shared.snapshots(), shared.timeout_extension(), shared.pacer(), ids_, waits_}),

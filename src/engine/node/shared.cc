@@ -5,6 +5,7 @@
 #include <mutex>
 #include <utility>
 
+#include "coordinator/group_queue.h"
 #include "indexing/indexes.h"
 #include "state/boot.h"
 
@@ -40,7 +41,8 @@ Shared::Shared(const Settings& settings, Store& store, const Identity& identity,
                   changes_, generations_, leases_, lease_keeper_, hints_, decisions_, calls_,
                   scripts_, channels_, events_}),
       indexes_(std::make_unique<Indexes>(
-          Indexes::Deps{settings_, store, stripes_, flushes_, roster_}, identity.topology)) {
+          Indexes::Deps{settings_, store, stripes_, flushes_, roster_}, identity.topology)),
+      transactions_(std::make_unique<GroupQueue>(settings_)) {
   eviction_.set_active_expiry(settings.active_expiry);
   pacer_.set_rate_bytes(settings.move_rate_bytes);
   scripts_.set_commands(commands_);

@@ -12,6 +12,7 @@
 #include <string_view>
 
 #include "channels/channel_directory.h"
+#include "loop/contended_keys.h"
 #include "maintenance/contacts.h"
 #include "maintenance/hint_holders.h"
 #include "primary/primaries.h"
@@ -50,6 +51,7 @@
 
 namespace kindred {
 
+class GroupQueue;
 class Indexes;
 
 class Shared {
@@ -99,6 +101,8 @@ class Shared {
   Primaries& primaries() { return primaries_; }
   HeldSnapshots& snapshots() { return snapshots_; }
   Indexes& indexes() { return *indexes_; }
+  GroupQueue& transactions() { return *transactions_; }
+  ContendedKeys& contended_keys() { return contended_keys_; }
   // Answers a question of KINDRED REPORT (session/node_report.h). Any other question is a type of
   // CLIENT LIST (empty: any), answered with this node's clients; for a peer, only with named ones.
   // Set before the loops run, by whoever has clients.
@@ -144,6 +148,8 @@ class Shared {
   Primaries primaries_;
   HeldSnapshots snapshots_{settings_, store_};
   const std::unique_ptr<Indexes> indexes_;
+  const std::unique_ptr<GroupQueue> transactions_;
+  ContendedKeys contended_keys_;
 };
 
 // What an orderly stop leaves: the next start goes on as the same actor, if it may.

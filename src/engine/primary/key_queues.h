@@ -165,6 +165,22 @@ class KeyQueues {
     return late;
   }
 
+  // Those that wait for this key and of which `leaves` holds, in their order.
+  template <typename Leaves>
+  std::vector<ItemPtr> TakeWaiting(Key key, const Leaves& leaves) {
+    std::vector<ItemPtr> taken;
+    if (const auto found = queues_.find(key); found != queues_.end())
+      std::ranges::copy_if(found->second->waiting, std::back_inserter(taken), leaves);
+    for (const ItemPtr& item : taken) {
+      for (Key its : KeysOf(item)) {
+        Queue& queue = Of(its);
+        queue.waiting.erase(std::ranges::find(queue.waiting, item));
+        Look(queue);
+      }
+    }
+    return taken;
+  }
+
   bool empty() const { return queues_.empty(); }
 
  private:

@@ -133,6 +133,8 @@ class Primary final : private HeldGrants::Owner {
   // What becomes of a transaction of which this primary may keep shares. They are shown as long
   // as `keys_left`, which counts down, is above 0. False: some are left for another call.
   bool OnVerdict(const Verdict& verdict, size_t* keys_left, const Turn& turn);
+  // The decision cannot be looked up: refuses the commands that wait for its shares.
+  void OnInDoubt(const std::string& decision, const Turn& turn);
   // The records that a work has missed (Outbox::Missed), in that order.
   void OnFound(uint64_t work, const CachedRecords& entries, const Turn& turn);
   // The own log has got to where a round asked to hear of it.
@@ -219,7 +221,7 @@ class Primary final : private HeldGrants::Owner {
   // --- shares of transactions (primary_share.cc)
   void QueueShare(const OperationPtr& share, const Turn& turn);
   CachedRecords Unlock(const Operation& share);  // returns its keys that were not locked for it
-  bool GivesWay(const Commands& share, const CachedRecords& entries);
+  bool GivesWay(const Commands& share, const CachedRecords& entries, const ClusterView& view);
   void AwaitVerdict(PendingWrite& share, const Turn& turn);
 
   // --- the write of one command or share (primary_command.cc)

@@ -97,6 +97,8 @@ bool Primary::AwaitsConclusion(Work& work, const Turn& turn) {
     return true;
   }
   work.state = State::kAwaitsConclusion;
+  work.awaited_decisions.clear();
+  for (const UndecidedGroup& group : groups) work.awaited_decisions.push_back(group->decision);
   turn.out->conclusions.push_back({std::move(groups)});
   if (known > 0) End(work);
   return true;

@@ -42,6 +42,11 @@ void NoteChangedKeys(const Share& share, KeyEvents* events) {
   }
 }
 
+bool HasLiveMajority(uint32_t vnode, const ClusterView& view) {
+  const ReplicaSet& replicas = view.ReplicasOf(vnode);
+  return replicas.IsMajority(view.AliveOf(replicas));
+}
+
 bool IsLockOf(const PrimaryWork& work, const std::string& decision) {
   return work.state == WorkState::kHeld && work.batch.front()->job.commands->decision == decision;
 }
@@ -93,7 +98,7 @@ void Primary::QueueShare(const OperationPtr& share, const Turn& turn) {
   const Commands& commands = *share->job.commands;
   const CachedRecords others = Unlock(*share);
   const bool had_locks = others.size() < share->entries.size();
-  if (parts_.settings.rules.give_way && GivesWay(commands, others)) {
+  if (parts_.settings.rules.give_way && GivesWay(commands, others, *turn.view)) {
     if (!commands.MayWrite() || !commands.watches.empty()) return replier_.AnswerNil(*share, turn);
     const uint64_t until_ms = std::min(share->deadline_ms, turn.DeadlineMs(kBlindWaitMs));
     share->full_deadline_ms = std::exchange(share->deadline_ms, until_ms);
@@ -127,12 +132,15 @@ CachedRecords Primary::Unlock(const Operation& share) {
 }
 
 // Whether it would wait for a transaction that it must not wait for (state/decisions.h).
-bool Primary::GivesWay(const Commands& share, const CachedRecords& entries) {
+bool Primary::GivesWay(const Commands& share, const CachedRecords& entries,
+                       const ClusterView& view) {
   const auto is_free = [this](CachedRecord* entry) { return queues_.IsFree(entry); };
   if (std::ranges::all_of(entries, is_free)) return false;
   const auto is_rival = [&](const std::string& other) {
     if (other.empty() || other == share.decision || parts_.decisions.Find(other).has_value())
       return false;
+    // It cannot be decided, so a restart would only meet it again. OnInDoubt ends the wait.
+    if (!HasLiveMajority(view.VnodeOfRecordKey(other), view)) return false;
     // The large transactions of 0.2.0 take their keys in no order, and wait for all later ones.
     if (!IsOfQueueing(other)) return IsEarlier(other, share.decision);
     return IsOfQueueing(share.decision) && !share.Queues();
@@ -192,6 +200,34 @@ bool Primary::OnVerdict(const Verdict& verdict, size_t* keys_left, const Turn& t
   });
   Drain(turn);
   return is_whole;
+}
+
+// The replicas of these keys respond, so the commands would get more and more time
+// (routing/request_timeouts.h). Where they do not, a share makes way for unguarded writes.
+void Primary::OnInDoubt(const std::string& decision, const Turn& turn) {
+  const auto refuse = [&](const auto& operations) {
+    for (const OperationPtr& each : operations) {
+      if (!each->answered) replier_.Refuse(*each, {FailureReason::kInDoubt}, turn);
+    }
+  };
+  writes_.ForTagged(Hash64(decision), [&](PendingWrite& share) {
+    if (!share.kept() || share.message().decision != decision ||
+        !HasLiveMajority(share.vnode(), *turn.view))
+      return;
+    const auto is_command = [](const OperationPtr& each) { return each->concludes.empty(); };
+    for (CachedRecord* entry : share.entries()) refuse(queues_.TakeWaiting(entry, is_command));
+  });
+  std::vector<Work*> waiting;
+  for (const auto& [number, work] : works_) {
+    if (work->state == State::kAwaitsConclusion && HasLiveMajority(work->vnode, *turn.view) &&
+        std::ranges::count(work->awaited_decisions, decision) > 0)
+      waiting.push_back(work.get());
+  }
+  for (Work* work : waiting) {
+    refuse(work->batch);
+    End(*work);
+  }
+  Drain(turn);
 }
 
 }  // namespace kindred

@@ -53,9 +53,10 @@ struct PrimaryWork {
   bool lacks_group = false;  // kBase: it asks again when a group has been fetched
   bool has_asked = false;    // its base is what a majority has told it
 
-  std::vector<Operation*> missed_by;  // kAwaitsRecords: by record
-  bool may_mark = false;              // keys that stay as they are (primary/named_changes.h)
-  PendingWrite* write = nullptr;      // kWrite
+  std::vector<std::string> awaited_decisions;  // kAwaitsConclusion
+  std::vector<Operation*> missed_by;           // kAwaitsRecords: by record
+  bool may_mark = false;          // keys that stay as they are (primary/named_changes.h)
+  PendingWrite* write = nullptr;  // kWrite
   std::unique_ptr<UnguardedWrite> unguarded;  // kUnguarded
   // What the records hold is made decided: before an unguarded write that spreads it, or before a
   // guarded one that tells of its expiry.

@@ -80,8 +80,9 @@ struct Job {
 
   // Of a compound that its coordinator computes (coordinator/group_job.h); all attempts share it.
   std::shared_ptr<ScriptNeeds> needs = {};
-  // Of a blocking command: whether its client has gone. Then it is not committed.
+  // Of a blocking command: whether its client has gone. Then it is not committed. Any loop may ask.
   std::function<bool()> is_abandoned = {};
+  uint32_t client_loop = 0;  // of a transaction, which another loop may run
 
   // Of the attempt that is under way. A part inherits none of them.
   RouteOptions how = {};

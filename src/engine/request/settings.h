@@ -48,7 +48,10 @@ struct Rules {
   Rule prepare_all = true;           // a share of unknown outcome does not count as prepared
   Rule read_unless_blind = true;     // a key is not read only if all its commands overwrite it
   Rule queue_large = true;           // transactions wait for each other however many keys they have
-  Rule give_way = true;              // only a request for locks waits long for another transaction
+  Rule queue_across_loops = true;    // and whichever loops their clients are on
+  Rule run_after_arrival = true;  // a loop runs them only if it has read its clock since they came
+  Rule tell_client_lanes = true;  // a commit also travels on the links of its clients' loops
+  Rule give_way = true;           // only a request for locks waits long for another transaction
   Rule await_share_replicas = true;  // a decision stays while a replica of its shares is down
   // Pipelines (pipeline/dependencies.h).
   Rule slots_in_order = true;
@@ -104,13 +107,16 @@ struct Rules {
   Rule stream_fences = true;     // a frame that was read before the fence is refused
   Rule stream_merges = true;     // with the records that are only on the disk, too
   // Leases (state/cache_generations.h, replica/leases.h).
-  Rule validate_granted = true;    // validation needs the grants of all to the primary
-  Rule validate_by_roots = true;   // a whole vnode joins only where the roots are equal,
-  Rule doubt_invalidates = true;   // and leaves when others may have more of it than its primary
-  Rule heed_changes = true;        // a change at the lease's grantor ends the generation
-  Rule heed_closed = true;         // a lease leaves vnodes out of which the reader lacks a write
-  Rule tell_leased = true;         // one replica's word does for a read only if a lease covers it
-  Rule leases_end = true;          // a reader uses a lease only as long as it lasts,
+  Rule validate_granted = true;   // validation needs the grants of all to the primary
+  Rule validate_by_roots = true;  // a whole vnode joins only where the roots are equal,
+  Rule doubt_invalidates = true;  // and leaves when others may have more of it than its primary
+  Rule settle_finished =
+      true;                    // equal roots show a write to be decided only if it was over before,
+  Rule settle_present = true;  // and has not arrived since
+  Rule heed_changes = true;    // a change at the lease's grantor ends the generation
+  Rule heed_closed = true;     // a lease leaves vnodes out of which the reader lacks a write
+  Rule tell_leased = true;     // one replica's word does for a read only if a lease covers it
+  Rule leases_end = true;      // a reader uses a lease only as long as it lasts,
   Rule lease_from_asking = true;   // counted from when it was asked for
   Rule leases_hold_writes = true;  // a write waits for the lease holders
   Rule leases_hold_grants = true;  // a vnode is granted to another only when nobody counts on it

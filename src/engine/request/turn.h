@@ -28,6 +28,8 @@ struct Turn {
   }
   // As separate messages, until all members know frames.
   void SendFrame(Peer to, uint32_t lane, Message frame) const;
+  // At once if that is this loop.
+  void RunOn(uint32_t its_loop, std::function<void(const Turn&)> run) const;
   // By which keys are located.
   const Topology& topology() const { return view->topology(); }
 };

@@ -308,7 +308,7 @@ std::optional<Record> OwnCopy::DecidedRecord(const std::string& record_key, cons
   if (versions.empty()) return record;
   if (versions.size() > 1 || !versions.front().guarded) return {};
   const bool is_shown = entry->record.context.Covers(versions.front().dot);
-  return !is_shown || parts_.held_leases.IsSettled(*entry) ? record : std::nullopt;
+  return !is_shown || parts_.held_leases.IsSettled(*entry, vnode) ? record : std::nullopt;
 }
 
 // The next transaction on a busy key begins before its replicas have heard from its primary.

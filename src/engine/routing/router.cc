@@ -267,7 +267,8 @@ bool Router::MayFindQuorum(const Route& route, const JobResult& result, const Tu
                           route.if_unknown == IfUnknown::kRetry;
   const bool has_failed =
       result.outcome == Outcome::kRefused || (result.outcome == Outcome::kUnknown && may_repeat);
-  if (!has_failed || result.is_recorded) return false;
+  if (!has_failed || result.is_recorded || result.failure.reason == FailureReason::kInDoubt)
+    return false;
   if (!result.failure.lacks_quorum() && result.failure.reason != FailureReason::kQueueFull)
     return false;
   const Job& job = route.job;

@@ -59,6 +59,11 @@ void StepJoiner::WantWhole(uint32_t vnode, const Turn& turn) {
   if (!root.has_value() || parts_.changes.HasAbandoned(vnode)) return;
   asked.id = ++last_id_;
   asked.step = parts_.generations.Of(vnode);
+  const uint64_t durable = parts_.stripes.OfVnode(vnode).store().durable();
+  const uint64_t below = std::min(parts_.clock.decided(durable).below,
+                                  parts_.generations.FinishedBelow(vouchers.front()));
+  parts_.generations.OnRootTaken(vnode, asked.step,
+                                 parts_.settings.rules.settle_finished ? below : UINT64_MAX);
   turn.out->sends.push_back(
       {vouchers.front(), turn.loop, StepAsk{asked.id, vnode, *root, turn.view->epoch()}});
 }

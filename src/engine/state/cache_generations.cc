@@ -59,12 +59,19 @@ Standing CacheGenerations::Known(Peer peer) const {
   return found == known_.end() ? Standing() : found->second;
 }
 
+uint64_t CacheGenerations::FinishedBelow(Peer peer) const {
+  std::lock_guard lock(mutex_);
+  const auto found = finished_below_.find(peer);
+  return found == finished_below_.end() ? 0 : found->second;
+}
+
 // An older standing than what is known says nothing new: what it lacks has been left already.
 bool CacheGenerations::Hear(Peer peer, const Lease& lease) {
   std::lock_guard lock(mutex_);
   Standing& known = known_[peer];
   const Standing& told = lease.standing;
   if (told.life < known.life) return false;
+  finished_below_[peer] = lease.decided.below;
   const bool new_life = told.life > known.life;
   if (!new_life && told.changes <= known.changes && told.missed <= known.missed) return true;
   if (lease.all || new_life) {

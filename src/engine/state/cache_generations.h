@@ -15,6 +15,10 @@
 // A vnode can also be validated as a *whole*. That covers uncached records and absent keys, but not
 // a key that this node is writing or that has an undecided group.
 //
+// Equal roots also show that a majority has each version, so it is decided. That matters after a
+// restart, since commit watermarks (state/dot_clock.h) cover only the present life of their node.
+// It holds for no write that either node still had in flight, or that has arrived here since.
+//
 // Threads: has its own lock; every loop may call every method. Reading a generation takes no lock.
 #ifndef KINDRED_STATE_CACHE_GENERATIONS_H_
 #define KINDRED_STATE_CACHE_GENERATIONS_H_
@@ -72,12 +76,34 @@ class CacheGenerations {
     return whole_[vnode].load(std::memory_order_acquire) == Of(vnode);
   }
 
+  // REQUIRES, for these three: the lock of the vnode's stripe
+  // Its root is about to be compared. Neither node has a write in flight with a time before
+  // `below`.
+  void OnRootTaken(uint32_t vnode, uint64_t generation, uint64_t below) {
+    // Only once, as another loop may still get the answer to an earlier root.
+    if (settled_[vnode].generation != generation) settled_[vnode] = {generation, below};
+  }
+  void OnGuardedWrite(uint32_t vnode, uint64_t time) {
+    if (time < settled_[vnode].below) settled_[vnode].below = time;
+  }
+  bool IsSettledByRoots(uint32_t vnode, uint64_t time) const {
+    return time < settled_[vnode].below && IsWhole(vnode) &&
+           settled_[vnode].generation == Of(vnode);
+  }
+  // The peer's guarded writes before this time are over; 0 if that is not known.
+  uint64_t FinishedBelow(Peer peer) const;
+
   bool WantsToHear() const { return wants_to_hear_.load(std::memory_order_acquire); }
   std::vector<Peer> TakeToHear();
 
  private:
   // Vnodes share a number if there are more than that.
   static constexpr size_t kNumbers = 1024;
+
+  struct Settled {
+    uint64_t generation = 0;
+    uint64_t below = 0;  // time
+  };
 
   std::atomic<uint64_t>& At(uint32_t vnode) { return numbers_[vnode % kNumbers]; }
   const std::atomic<uint64_t>& At(uint32_t vnode) const { return numbers_[vnode % kNumbers]; }
@@ -89,9 +115,11 @@ class CacheGenerations {
   uint64_t last_ = 0;
   std::array<std::atomic<uint64_t>, kNumbers> numbers_;
   std::array<std::atomic<uint64_t>, kSlots> whole_{};  // by vnode
+  std::array<Settled, kSlots> settled_{};              // by vnode
   std::shared_ptr<const ClusterView> view_;
   std::atomic<uint64_t> view_version_{0};
   std::map<Peer, Standing> known_;
+  std::map<Peer, uint64_t> finished_below_;
   std::set<Peer> to_hear_;
   std::atomic<bool> wants_to_hear_{false};
 };

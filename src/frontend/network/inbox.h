@@ -71,8 +71,8 @@ struct CallEvent {
   std::function<void()> run;
 };
 
-using LoopEvent = std::variant<SendsEvent, HandoverEvent, LoadedEvent, ScannedEvent, ComputedEvent,
-                               ClientEvent, PeerEvent, CallEvent>;
+using LoopEvent = std::variant<SendsEvent, HandoverEvent, Outbox::Post, LoadedEvent, ScannedEvent,
+                               ComputedEvent, ClientEvent, PeerEvent, CallEvent>;
 
 class Inbox {
  public:

@@ -128,6 +128,7 @@ void Loop::OnEvent(LoopEvent event) {
           [this](HandoverEvent& e) {
             for (Outbox::Handover& each : e.handovers) node_.OnHandover(std::move(each), now_ms());
           },
+          [this](Outbox::Post& e) { node_.OnPost(e, now_ms()); },
           [this](LoadedEvent& e) { OnLoaded(e); },
           [this](ScannedEvent& e) { node_.OnScanned(e.ticket, std::move(e.page), now_ms()); },
           [this](ComputedEvent& e) { node_.OnComputed(e.request, now_ms()); },

@@ -32,6 +32,10 @@ void Loop::DrainOutbox() {
     }
     for (const Outbox::Sync& sync : taken_.syncs) gate_.Add(sync.after, sync);
     if (!taken_.handovers.empty()) RouteHandovers(taken_.handovers);
+    for (Outbox::Post& post : taken_.posts) {
+      Inbox& inbox = (*all_)[post.loop]->inbox_;
+      inbox.Post(std::move(post));
+    }
     for (Outbox::Load& load : taken_.loads) load_.push_back(std::move(load.key));
     for (Outbox::Scan& scan : taken_.scans) {
       const uint64_t after = scan.after;
@@ -43,6 +47,7 @@ void Loop::DrainOutbox() {
     taken_.answers.clear();
     taken_.syncs.clear();
     taken_.handovers.clear();
+    taken_.posts.clear();
     taken_.loads.clear();
     taken_.scans.clear();
     taken_.tasks.clear();

@@ -27,6 +27,8 @@ inline constexpr Peer kSelf = 0;
 // is gone is dropped.
 using LinkId = uint64_t;
 
+struct Turn;
+
 struct Outbox {
   struct Send {  // a request on our own link to `to`
     Peer to = kSelf;
@@ -74,6 +76,10 @@ struct Outbox {
     bool is_recorded = false;  // see Forwarded
     Failure failure = {};
   };
+  struct Post {  // runs on another loop, behind this outbox's sends for that loop's links
+    uint32_t loop = 0;
+    std::function<void(const Turn&)> run;
+  };
   struct Load {  // a record that needs the disk: comes back as OnLoaded
     std::string key;
   };
@@ -104,6 +110,7 @@ struct Outbox {
   std::vector<Answer> answers;
   std::vector<Reply> replies;
   std::vector<Handover> handovers;
+  std::vector<Post> posts;
   std::vector<Conclusion> conclusions;
   std::vector<Doubt> doubts;
   std::vector<Missed> missed;
@@ -114,8 +121,9 @@ struct Outbox {
 
   bool empty() const {
     return publishes.empty() && changed.empty() && sends.empty() && answers.empty() &&
-           replies.empty() && handovers.empty() && conclusions.empty() && doubts.empty() &&
-           missed.empty() && syncs.empty() && loads.empty() && scans.empty() && tasks.empty();
+           replies.empty() && handovers.empty() && posts.empty() && conclusions.empty() &&
+           doubts.empty() && missed.empty() && syncs.empty() && loads.empty() && scans.empty() &&
+           tasks.empty();
   }
 };
 

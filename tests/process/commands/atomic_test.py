@@ -5,6 +5,7 @@ import collections
 import concurrent.futures
 import contextlib
 import random
+import signal
 import threading
 import time
 
@@ -133,6 +134,43 @@ def test_without_a_majority_they_run_key_by_key_unless_told_not_to(directory):
     assert str(client.pipeline([mset(keys, "w")])[0]).endswith("nothing was done")
     client("CONFIG", "SET", "atomic-multi-key", "auto")
     assert client("MGET", *keys) == [b"v"] * len(keys)
+
+
+def test_clients_on_all_event_loops_share_a_key_and_see_their_own_writes(directory):
+    cluster = Cluster(directory, 3, ("--threads", 3)).start()
+    totals = []
+
+    def create(client, name):
+        total = transact(client, ("INCR", "total"), ("SET", name, 1))[0]
+        assert client("KEYS", name) == [name.encode()]
+        totals.append(total)
+
+    with repeating([(cluster[0], create)] * 9) as wait_for:
+        wait_for(20)
+    assert sorted(totals) == list(range(1, len(totals) + 1))
+
+
+def test_a_key_in_doubt_is_refused_until_a_replica_of_the_decision_returns(directory):
+    cluster = Cluster(directory, 5).start()
+    client, keys = cluster[4].client(timeout=5), range(40)
+
+    def leaves_doubt():
+        with cluster[0].client() as writer:
+            writer.send_raw(b"".join(writer.encode(*mset(keys, i)) for i in range(500)))
+            writer.read()
+            time.sleep(random.random() / 50)
+            for server in cluster[:2]:
+                server.signal(signal.SIGKILL)
+        cluster[0].process.wait()
+        cluster[1].process.wait()
+        replies = client.pipeline([("GET", key) for key in keys])
+        for server in cluster[:2]:
+            server.start()
+        cluster.wait_ready()
+        assert len(set(client("MGET", *keys))) == 1
+        return any("locked by a transaction in doubt" in str(reply) for reply in replies)
+
+    wait_until(leaves_doubt, 200)
 
 
 def test_memory_stays_level_for_ten_minutes_with_a_node_down(directory):
