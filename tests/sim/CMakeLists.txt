@@ -91,6 +91,8 @@ kindred_test(sim_swarm sim 1200 kindred_sim --swarm --seeds ${KINDRED_SIM_SEEDS}
   --also 598 613 2296 2584 2857 3014 3736 4184 4960 5960 6733 8580 9462 9728 9929 11472 11766 13503 18919)
 # As with single copies, where no completions are recorded.
 kindred_test(sim_without_retries sim 600 kindred_sim --leave-out RetryWrites --pipelines --seeds 50)
+kindred_test(sim_single_copies sim 600 kindred_sim --replicas 1 --groups --slots --readers --loops --seeds 20)
+kindred_test(soak_single_copies soak 600 kindred_sim --replicas 1 --pipelines --scripts --seeds 500)
 kindred_test(sim_missed_settle sim 600 kindred_sim --from 91 --seeds 1 --collections --healing --moves --lost-disks
   --settling)
 # A read that was delegated across a broken link comes back to a node that is the primary by then.

@@ -48,6 +48,7 @@ int main(int argc, char** argv) {
     app.add_flag(std::string("--") + each.name, options.*each.option, each.summary);
   }
   app.add_option("--nodes", options.nodes, "so many in each world")->check(CLI::Range(5, 250));
+  app.add_option("--replicas", options.replicas, "of each key")->check(CLI::Range(1, 3));
   bool swarm = false;
   app.add_flag("--swarm", swarm, "each seed draws more of these");
   uint64_t jobs = 1;

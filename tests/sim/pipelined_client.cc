@@ -77,7 +77,9 @@ void PipelinedClient::SendNext() {
   } else {
     std::string reply;
     const Submitted submitted = node.Submit(request, &reply, now_ms);
-    if (submitted.done) return sent->command.done(reply);
+    if (submitted.done && submitted.after != 0 && (request.row->flags & kFlagReadonly) == 0)
+      pipeline_.AddUnsynced(footprint, submitted.after);
+    if (submitted.done) return Answer(sent->command.done, reply, submitted.after);
     sent_[submitted.id] = std::move(sent);
     pipeline_.AddStarted(submitted.id, footprint);
     OnSubmitted(submitted.id);
@@ -92,13 +94,23 @@ void PipelinedClient::OnSubmitted(uint64_t request) {
                             });
 }
 
-void PipelinedClient::OnAnswered(uint64_t id, std::string_view reply, const Failure&, uint64_t,
-                                 uint64_t) {
+void PipelinedClient::OnAnswered(uint64_t id, std::string_view reply, const Failure&,
+                                 uint64_t after, uint64_t) {
   const auto sent = sent_.extract(id);
   CHECK(!sent.empty());  // every command is answered once
   const Command& command = sent.mapped()->command;
   if (command.is_transaction && reply.starts_with('*')) reply = ReplyElements(reply).front();
-  command.done(std::string(reply));
+  Answer(command.done, std::string(reply), after);
+}
+
+void PipelinedClient::Answer(const TestNode::Done& done, const std::string& reply, uint64_t after) {
+  if (!IsConnected()) return;
+  if (after <= world_.node(node_).store().durable()) return done(reply);
+  ++unsynced_;
+  world_.After(kGapMaxUs, [self = shared_from_this(), done, reply, after] {
+    --self->unsynced_;
+    self->Answer(done, reply, after);
+  });
 }
 
 }  // namespace kindred

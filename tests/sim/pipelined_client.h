@@ -32,7 +32,7 @@ class PipelinedClient final : public std::enable_shared_from_this<PipelinedClien
   // Sends them, with short gaps between some. Once.
   void Send(std::deque<Command> commands);
   // Commands that may still be answered.
-  size_t open() const { return IsConnected() ? unsent_.size() + sent_.size() : 0; }
+  size_t open() const { return IsConnected() ? unsent_.size() + sent_.size() + unsynced_ : 0; }
 
  private:
   struct Sent {
@@ -44,6 +44,8 @@ class PipelinedClient final : public std::enable_shared_from_this<PipelinedClien
   void Later(uint64_t delay_us);
   void Turn();
   void SendNext();
+  // A session holds a reply back until `after` is durable.
+  void Answer(const TestNode::Done& done, const std::string& reply, uint64_t after);
   void OnStarted(uint64_t, uint64_t) override {}
   void OnSubmitted(uint64_t request) override;
   void OnAnswered(uint64_t id, std::string_view reply, const Failure& failure, uint64_t after,
@@ -58,6 +60,7 @@ class PipelinedClient final : public std::enable_shared_from_this<PipelinedClien
   const uint64_t timeout_ms_;
   Pipeline pipeline_;
   std::deque<Command> unsent_;
+  size_t unsynced_ = 0;                             // replies
   std::map<uint64_t, std::unique_ptr<Sent>> sent_;  // by id
   std::vector<Outbox::Reply> replies_;              // that the pipeline has not seen
 };

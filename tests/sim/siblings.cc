@@ -68,7 +68,11 @@ void SiblingsCheck::OnRead(const std::string& key, const ReplyNode& reply, std::
     if (event.key != key || !event.dot.has_value() || !token->Covers(*event.dot)) continue;
     const bool is_shown = std::find(shown.begin(), shown.end(), event.value) != shown.end();
     const bool replaced = std::any_of(events_.begin(), events_.end(), [&](const Event& other) {
-      return other.dot.has_value() && token->Covers(*other.dot) && Saw(other, event);
+      // A node can crash before it has sent a write, and show it to a client afterwards.
+      const bool is_covered = other.dot.has_value()
+                                  ? token->Covers(*other.dot)
+                                  : other.shown.has_value() && token->CoversAll(*other.shown);
+      return is_covered && Saw(other, event);
     });
     if (!is_shown && !replaced)
       *wrong = "a token of " + key + " covers " + event.value + ", which was not shown";

@@ -69,7 +69,7 @@ World::World(uint64_t seed, const WorldOptions& options)
       options_(options) {
   const size_t drawn = options.duels ? 3 : OneOf<size_t>(random_, {3, 3, 3, 3, 4, 5, 7});
   size_t size = options.stand_ins ? 5 : options.moves ? drawn + 1 : drawn;
-  uint32_t replicas = 3;
+  uint32_t replicas = options.replicas;
   if (options.shapes && !options.duels) {
     size = std::max<size_t>(size, 3 + shapes_.Below(7));
     replicas = std::min<uint32_t>(OneOf<uint32_t>(shapes_, {3, 4, 5}), size);

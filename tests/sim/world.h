@@ -128,6 +128,7 @@ struct WorldOptions {
   bool is_by_hand = false;
   SiteLayout layout;            // with `sites`; one site: as the seed draws it
   size_t nodes = 0;             // 0: as the seed draws it
+  uint32_t replicas = 3;        // unless `shapes` or `sites` draw them
   uint32_t server_vnodes = 64;  // with `as_server`
 };
 

@@ -178,6 +178,7 @@ void KeyReader::Begin(Reading& reading, const Turn& turn) {
     if (covered) need = 1;
     reading.read.emplace(parts_, reading.key(), commands.vnode, replicas, need, leased);
     if (site != nullptr) reading.read->set_local();
+    if (level.IsLocal()) reading.read->set_own_only();
     if (covered || !parts_.own_copy.LeavesToOthers(entry->sequence, replicas, need, turn)) {
       reading.read->AddOwn(stripe, *entry, turn);
     }

@@ -69,9 +69,12 @@ class QuorumRead {
   uint64_t asked_ms() const { return asked_ms_; }
   uint64_t own_after() const { return own_after_; }  // the sequence of our own record
 
+  // For R LOCAL: this node stands in the place of the key's replicas.
+  void set_own_only() { is_own_only_ = true; }
+
  private:
-  // It sees all that is decided. Who reads one copy alone does not ask for that.
-  bool IsQuorum() const { return replicas_.size() > 1 && tally_.IsQuorum(); }
+  // It sees all that is decided.
+  bool IsQuorum() const { return !is_own_only_ && tally_.IsQuorum(); }
   void NoteUndecided(const Guarded& kept);
   void NoteTime(uint64_t clock, uint64_t fence);
 
@@ -80,6 +83,7 @@ class QuorumRead {
   const uint32_t vnode_;
   const ReplicaSet replicas_;
   const bool leased_;
+  bool is_own_only_ = false;
   bool is_local_ = false;
   bool takes_leased_ = false;
   ReadTally tally_;

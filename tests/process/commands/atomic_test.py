@@ -150,6 +150,22 @@ def test_clients_on_all_event_loops_share_a_key_and_see_their_own_writes(directo
     assert sorted(totals) == list(range(1, len(totals) + 1))
 
 
+def test_with_one_replica_every_node_shows_an_acknowledged_mset(directory):
+    cluster = Cluster(directory, 3, ("--replicas", 1, "--threads", 2)).start()
+
+    def writer():
+        reader = cluster[1].client()
+
+        def write(client, value):
+            keys = [f"{id(reader)}:{key}" for key in KEYS]
+            client(*mset(keys, value))
+            assert reader("GET", random.choice(keys)) == value.encode()
+        return write
+
+    with repeating([(cluster[0], writer()) for _ in range(8)]) as wait_for:
+        wait_for(150)
+
+
 def test_a_key_in_doubt_is_refused_until_a_replica_of_the_decision_returns(directory):
     cluster = Cluster(directory, 5).start()
     client, keys = cluster[4].client(timeout=5), range(40)
