@@ -200,6 +200,21 @@ TEST(Transaction, NoReadWaitsForTheSyncOfAVerdict) {
   EXPECT_EQ(story.nodes.now_ms(), SmallCluster::kStartMs);
 }
 
+TEST(Transaction, ADelRunsKeyByKeyIfDisksAreFullButNotWhileNodesStart) {
+  for (const bool is_full : {false, true}) {
+    TransactionStory story;
+    story.Run(story.kB, {"mset", "k", "v", "color", "v"});
+    for (const size_t node : {story.kA, story.kC}) {
+      Shared& shared = story.nodes.node(node).shared();
+      is_full ? shared.disk().set_full(true) : shared.cluster().SetStandsDown(true);
+    }
+    story.nodes.Tick(10);
+    story.arrived.clear();
+    EXPECT_EQ(story.Run(story.kB, {"del", "k", "color"}), ":2\r\n");
+    EXPECT_EQ(story.Arrived<Verdict>().empty(), is_full);
+  }
+}
+
 TEST(Transaction, WithoutAMajorityAShareInDoubtMakesWayForAWriteAtOne) {
   TransactionStory story;
   story.Run(story.kB, {"mset", "k", "old", "color", "old"});

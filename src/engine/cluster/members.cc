@@ -104,6 +104,9 @@ void Members::OnTick(const Turn& turn) {
   if (is_news || turn.now_ms >= next_heartbeat_ms_) {
     next_heartbeat_ms_ = turn.now_ms + deps_.settings.heartbeat_ms;
     TellMembers(HeartbeatOf<Heartbeat>(++last_id_, turn.now_ms, turn), turn);
+    if (turn.loop == 0 && turn.view->has_disk_trouble(kSelf) &&
+        turn.view->peer_version() >= kFramesVersion)
+      TellMembers(DiskTrouble(), turn);
   }
   if (turn.loop == 0 && deps_.clock.TakeGuardedSent()) {
     const DecidedNews news{deps_.clock.decided(deps_.store.durable())};

@@ -27,7 +27,7 @@
 #include "coordinator/commit_record.h"
 #include "coordinator/computation.h"
 #include "coordinator/read_set.h"
-#include "loop/contended_keys.h"
+#include "routing/contended_keys.h"
 #include "routing/part_sender.h"
 
 namespace kindred {

@@ -13,8 +13,8 @@
 
 #include "coordinator/coordinator_parts.h"
 #include "coordinator/group_job.h"
-#include "loop/contended_keys.h"
 #include "request/turn.h"
+#include "routing/contended_keys.h"
 
 namespace kindred {
 

@@ -327,6 +327,7 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
               link_watcher_.OnHeartbeat(from, link, turn);
               members_.OnMessage(from, link, std::move(m), turn);
             },
+            [&](DiskTrouble&) { shared_.cluster().OnDiskTrouble(from); },
             [&](ClusterVersion& m) { shared_.cluster().OnClusterVersion(from, m.version); },
             [&](HeartbeatSeen& m) {
               link_watcher_.OnHeartbeatSeen(from, m, turn);

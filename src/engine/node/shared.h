@@ -12,7 +12,6 @@
 #include <string_view>
 
 #include "channels/channel_directory.h"
-#include "loop/contended_keys.h"
 #include "maintenance/contacts.h"
 #include "maintenance/hint_holders.h"
 #include "primary/primaries.h"
@@ -24,6 +23,7 @@
 #include "request/internal_commands.h"
 #include "request/settings.h"
 #include "rollback/rollback_guard.h"
+#include "routing/contended_keys.h"
 #include "script/scripts.h"
 #include "script/slow_scripts.h"
 #include "snapshot/held_snapshots.h"

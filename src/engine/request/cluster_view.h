@@ -24,10 +24,11 @@ class ClusterView {
   struct PeerState {
     bool alive = false;
     bool link_up = false;
-    bool refuses_writes = false;  // its disk does
+    bool refuses_writes = false;  // for its disk, or as it starts or stops
     bool gone = false;            // its link has been down for a while
     uint64_t round_trip_ms = 0;   // see membership/round_trip.h
     bool stands_aside = false;    // for its clock; then it is not alive
+    bool has_disk_trouble = false;
   };
   // A broken link between two members that are both up (membership/broken_links.h).
   struct Cut {
@@ -59,6 +60,11 @@ class ClusterView {
   }
   bool gone(Peer peer) const { return peer < states_.size() && states_[peer].gone; }
   bool stands_aside(Peer peer) const { return peer < states_.size() && states_[peer].stands_aside; }
+  // Its disk is full or has failed. A node of 0.2.0 does not tell that from a start or a shutdown.
+  bool has_disk_trouble(Peer peer) const {
+    return refuses_writes(peer) &&
+           (states_[peer].has_disk_trouble || peer_version_ < kFramesVersion);
+  }
   bool refuses_writes(Peer peer) const {
     return peer < states_.size() && states_[peer].refuses_writes;
   }

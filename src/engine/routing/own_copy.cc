@@ -39,7 +39,7 @@ NodePages::Finder FinderIn(Stripe& stripe) {
 bool WorksOnlyKeyByKey(const Request& request, KeyRange keys, const ClusterView& view) {
   const bool has_stand_ins = view.members().size() > view.replicas();
   const auto serves = [&](Peer peer) {
-    return (!has_stand_ins || view.link_up(view.FirstHopTo(peer))) && !view.refuses_writes(peer);
+    return (!has_stand_ins || view.link_up(view.FirstHopTo(peer))) && !view.has_disk_trouble(peer);
   };
   if (std::ranges::all_of(view.members(), serves)) return false;
   for (size_t i = 0; i < keys.count; ++i) {

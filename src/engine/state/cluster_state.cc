@@ -60,11 +60,13 @@ void ClusterState::RebuildViewLocked() {
                     .refuses_writes = refuse_writes_.contains(peer),
                     .gone = liveness_.gone(peer),
                     .round_trip_ms = liveness_.round_trip_ms(peer),
-                    .stands_aside = aside_[peer]};
+                    .stands_aside = aside_[peer],
+                    .has_disk_trouble = disk_trouble_.contains(peer)};
     others = others || states[peer].alive;
   }
   // If nobody else is there it does what it can.
   states[kSelf] = {!aside_[kSelf] || !others, true, refuse_writes_.contains(kSelf)};
+  states[kSelf].has_disk_trouble = disk_trouble_.contains(kSelf);
   const uint64_t version = view_version_.load(std::memory_order_relaxed) + 1;
   displaces_.store(topology_->colocation_change().has_value(), std::memory_order_release);
   view_ = std::make_shared<const ClusterView>(
@@ -152,7 +154,15 @@ void ClusterState::SetStandsDown(bool stands_down) {
 }
 
 bool ClusterState::NoteRefusesWritesLocked(Peer peer, bool refuses) {
-  return refuses ? refuse_writes_.insert(peer).second : refuse_writes_.erase(peer) != 0;
+  if (!refuses) return refuse_writes_.erase(peer) + disk_trouble_.erase(peer) != 0;
+  const bool is_own_disk = peer == kSelf && (deps_.disk.failed() || deps_.disk.full());
+  const bool is_new_trouble = is_own_disk && disk_trouble_.insert(peer).second;
+  return refuse_writes_.insert(peer).second || is_new_trouble;
+}
+
+void ClusterState::OnDiskTrouble(Peer peer) {
+  std::lock_guard lock(mutex_);
+  if (refuse_writes_.contains(peer) && disk_trouble_.insert(peer).second) RebuildViewLocked();
 }
 
 void ClusterState::OnRefusesWrites(Peer peer, bool refuses) {

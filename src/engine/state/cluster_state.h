@@ -114,6 +114,7 @@ class ClusterState {
   bool stands_down() const { return stands_down_.load(std::memory_order_relaxed); }
   // Either of these at a peer, as that tells.
   void OnRefusesWrites(Peer peer, bool refuses);
+  void OnDiskTrouble(Peer peer);
 
  private:
   Peer PeerOfLocked(std::string_view node_id);
@@ -144,8 +145,9 @@ class ClusterState {
   uint8_t version_to_join_ = 0;  // of the cluster that this node is about to join
   Liveness liveness_;
   std::vector<ClusterView::Cut> cuts_;
-  std::vector<bool> aside_;       // by Peer: for its clock, when the view was made
-  std::set<Peer> refuse_writes_;  // their disks do
+  std::vector<bool> aside_;  // by Peer: for its clock, when the view was made
+  std::set<Peer> refuse_writes_;
+  std::set<Peer> disk_trouble_;  // those of them that do so for their disks
   bool paused_ = false;
 };
 

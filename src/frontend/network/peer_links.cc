@@ -23,8 +23,8 @@ constexpr std::string_view kRunsOnCopy = "so this one runs on a copy of its dire
 // What passes between nodes that have nothing to do: heartbeats, gossip, and grants that are
 // renewed.
 bool IsRoutine(const Message& message) {
-  return message.Is<Heartbeat, HeartbeatSeen, ClusterVersion, MarkNews, GossipAsk, GossipTell,
-                    HoldersAsk, HoldersTell, Prepare, Prepared>();
+  return message.Is<Heartbeat, HeartbeatSeen, ClusterVersion, DiskTrouble, MarkNews, GossipAsk,
+                    GossipTell, HoldersAsk, HoldersTell, Prepare, Prepared>();
 }
 
 // A turn touches few links, and most of them many times.

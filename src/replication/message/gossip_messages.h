@@ -116,6 +116,10 @@ struct ClusterVersion {
   uint8_t version = 0;
 };
 
+// Follows a heartbeat whose `refuses_writes` is for the disk, and not for a start or a shutdown.
+struct DiskTrouble {};
+
+KINDRED_MESSAGE_TYPE(DiskTrouble, 101);
 KINDRED_MESSAGE_TYPE(Heartbeat, 16);
 KINDRED_MESSAGE_TYPE(HeartbeatSeen, 17);
 KINDRED_MESSAGE_TYPE(DecidedNews, 18);

@@ -764,6 +764,7 @@ void Fields(auto& io, Is<SuccessorTell> auto& tell) {
 }
 
 void Fields(auto& io, Is<ClusterVersion> auto& told) { io.Number("version", told.version); }
+void Fields(auto&, Is<DiskTrouble> auto&) {}
 
 void Fields(auto& io, Is<KeysChanged> auto& changed) {
   io.Id(changed.writer);

@@ -2,8 +2,8 @@
 // queue for them from the start, since a lost try costs a dropped part in each of its other vnodes.
 //
 // Threads: has its own lock; every loop may call every method.
-#ifndef KINDRED_LOOP_CONTENDED_KEYS_H_
-#define KINDRED_LOOP_CONTENDED_KEYS_H_
+#ifndef KINDRED_ROUTING_CONTENDED_KEYS_H_
+#define KINDRED_ROUTING_CONTENDED_KEYS_H_
 
 #include <atomic>
 #include <cstddef>
@@ -33,4 +33,4 @@ class ContendedKeys {
 
 }  // namespace kindred
 
-#endif  // KINDRED_LOOP_CONTENDED_KEYS_H_
+#endif  // KINDRED_ROUTING_CONTENDED_KEYS_H_

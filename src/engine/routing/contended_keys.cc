@@ -1,4 +1,4 @@
-#include "loop/contended_keys.h"
+#include "routing/contended_keys.h"
 
 namespace kindred {
 
