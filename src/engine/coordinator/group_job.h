@@ -13,6 +13,7 @@
 #include "absl/container/btree_set.h"
 #include "absl/container/flat_hash_map.h"
 #include "request/job.h"
+#include "request/run_choices.h"
 #include "request/settings.h"
 #include "script/script_context.h"
 #include "script/script_queries.h"

@@ -22,7 +22,7 @@ constexpr size_t kGatheringsMax = 16;
 GroupQueue::GroupQueue(const Settings& settings)
     : rules_(settings.rules),
       loops_(settings.loops),
-      queues_(settings.waiting_ops_max * settings.loops) {}
+      queues_(size_t{settings.waiting_ops_max} * settings.loops) {}
 
 void GroupQueue::Add(Job job, Locks locks, const Turn& turn) {
   if (locks.empty()) return loops_[turn.loop]->start({std::move(job)}, turn);
