@@ -209,6 +209,8 @@ std::string Operator::Status() {
                           member.is_leaving ? "(leaving)" : "",
                           its.alive(its.PeerOfNode(i)) ? "" : "(down)");
     }
+    if (world_.node(node).shared().cluster().is_replaced())
+      text += fmt::format(" removed, with {} jobs", world_.node(node).pending());
     text += " " + world_.node(node).node().members().join_failure().Text();
   }
   return text;

@@ -26,6 +26,7 @@ constexpr uint64_t kMoveUs = 300'000;      // on average, from one change of the
 constexpr uint64_t kPatternsUs = 150'000;  // likewise, of which keys share a slot
 constexpr uint64_t kRestartCutUs = 100'000;
 constexpr uint64_t kStandDownUs = 100'000;
+constexpr uint64_t kDrainMaxUs = 3'000'000;  // a server's
 constexpr uint64_t kLookForLeftUs = 20'000;
 constexpr uint64_t kOutageUs = 500'000;  // so long one lasts at most, as does the time between two
 constexpr uint64_t kSlowDisk = 50;       // so many times as long, but at most
@@ -615,10 +616,10 @@ void World::NoteTopology(size_t index) {
 
 // As a process that has left does before it ends. Its last answers need a while to arrive.
 bool World::HasDrained(size_t index) {
-  uint64_t& since_us = idle_since_us_[index];
-  if (since_us == 0 || nodes_[index]->pending() > 0) since_us = now_us_;
-  if (now_us_ < since_us + kStandDownUs) return false;
-  since_us = 0;
+  Drain& drain = drains_.try_emplace(index, Drain{now_us_, now_us_}).first->second;
+  if (nodes_[index]->pending() > 0) drain.busy_us = now_us_;
+  if (now_us_ < std::min(drain.busy_us + kStandDownUs, drain.begun_us + kDrainMaxUs)) return false;
+  drains_.erase(index);
   return true;
 }
 

@@ -351,7 +351,11 @@ class World {
   std::vector<uint64_t> crashed_us_;
   uint64_t message_us_ = 0;
   std::map<size_t, uint64_t> busy_until_us_;  // by node
-  std::map<size_t, uint64_t> idle_since_us_;  // of nodes that have left
+  struct Drain {
+    uint64_t begun_us = 0;
+    uint64_t busy_us = 0;  // when it last had jobs
+  };
+  std::map<size_t, Drain> drains_;  // of nodes that have left
   uint64_t lease_ms_ = 0;
   uint64_t grant_ms_ = 0;
   size_t members_min_ = 3;  // where nodes join and leave
