@@ -204,8 +204,11 @@ RunResult RunSeed(uint64_t seed, const WorldOptions& options) {
   DrainQueues(world, workload);
   std::map<std::string, std::string> stored;
   std::string differs = Converge(world, workload, &stored);
-  // What has times that are far ahead is copied only when they have come.
-  if (!differs.empty() && !world.lost_disks() && world.has_nodes_aside()) {
+  const auto value_of = [&](const std::string& key) { return ValueOf(stored[key]); };
+  // What has times that are far ahead is copied only when they have come. Until then, a key with
+  // one replica that stands aside and one that is being filled may be on the third alone.
+  const bool is_awaited = !world.lost_disks() || !workload.hinted_writes().Wrong(value_of).empty();
+  if (!differs.empty() && is_awaited && world.has_nodes_aside()) {
     world.RunUntil(world.now_us() + World::kClockAheadMaxMs * 1000);
     differs = Converge(world, workload, &stored);
   }
@@ -250,8 +253,7 @@ RunResult RunSeed(uint64_t seed, const WorldOptions& options) {
         workload.siblings().OnEnd("s1", LiveValues(stored["s1"])),
         workload.flushes().Wrong(),
         WhatGoesOn(world, differs),
-        workload.hinted_writes().Wrong(
-            [&](const std::string& key) { return ValueOf(stored[key]); }),
+        workload.hinted_writes().Wrong(value_of),
         world.has_nodes_aside() ? std::string() : KeptTombstone(world, stored),
         workload.groups().Wrong(),
         workload.pipelines().Wrong(),
