@@ -54,17 +54,19 @@ milliseconds NodeWatch::pause() const { return is_nearly_full_ ? kLookOftenEvery
 
 void NodeWatch::LookAtFilling() {
   const auto view = shared_.cluster().view();
-  const bool fills = view->has_to_fill() && shared_.cluster().filled_epoch() != view->epoch();
-  if (!fills && !std::exchange(is_filling_, false)) return;
+  const uint64_t filled = shared_.cluster().filled_epoch();
   const uint64_t keys = shared_.counters().filled_keys();
-  if (!fills) {
+  if (!view->has_to_fill() || filled == view->epoch()) {
+    tell_filling_at_ = {};
+    // A fill can begin and end between two looks, and one that is cancelled does not end.
+    if (std::exchange(filled_epoch_, filled) == filled) return;
     return Log(LogLevel::kNotice,
                "filled: {} keys were copied from the other nodes, and this node now counts towards "
                "quorums",
                keys);
   }
   const auto now = Clock::now();
-  if (std::exchange(is_filling_, true) && now < tell_filling_at_) return;
+  if (now < tell_filling_at_) return;
   tell_filling_at_ = now + kTellEvery;
   Log(LogLevel::kNotice, "filling: {} comparisons of a vnode with a replica left, {} keys copied",
       shared_.counters().vnodes_to_compare(), keys);

@@ -60,7 +60,7 @@ class NodeWatch {
   std::set<Peer> relayed_;
   uint64_t epoch_ = 0;
   std::shared_ptr<const ClusterView> last_view_;
-  bool is_filling_ = false;
+  uint64_t filled_epoch_ = 0;
   Clock::time_point tell_filling_at_;
   uint64_t wrong_digests_ = 0;
   uint64_t hints_refused_ = 0, hints_given_up_ = 0;

@@ -20,6 +20,11 @@ def is_filled(server):
     return info(server, "kindred").get("filling") == "0"
 
 
+def says_filled(server):
+    """Since its last start."""
+    return "now counts towards quorums" in server.log_text().rpartition("ready: ")[2]
+
+
 def reaches_all_replicas(server):
     """Reads keys that nobody has written, so that nothing is repaired by it."""
     with server.client(timeout=20.0) as client:
@@ -51,10 +56,12 @@ def test_nothing_is_lost_with_one_disk_after_the_other(directory):
             assert set(client.pipeline([("del", key) for key in deleted[KEYS // 2:]])) == {1}
         # At another port, as a machine that was bought for it.
         fresh = Server(gone.directory, free_port()).start(
-            "--replace", gone_id[:8], "--join", f"127.0.0.1:{cluster[0].peer_port}")
+            "--replace", gone_id[:8], "--join", f"127.0.0.1:{cluster[0].peer_port}",
+            "--move-rate-bytes", "1kb")
         cluster.servers[2] = fresh
         fresh.wait_ready()
         # Half-way it is killed, and so is one of those that it is filled from.
+        assert not is_filled(fresh)
         fresh.kill()
         fresh.start("--replace", gone_id[:8], "--join", f"127.0.0.1:{cluster[0].peer_port}")
         fresh.wait_ready()
@@ -63,7 +70,7 @@ def test_nothing_is_lost_with_one_disk_after_the_other(directory):
         begun = time.monotonic()
         wait_until(lambda: is_filled(fresh), 30.0, "it is filled")
         print(f"    filled within {time.monotonic() - begun:.1f} s, under load")
-        wait_until(lambda: "now counts towards quorums" in fresh.log_text(), 5.0, "the log says so")
+        wait_until(lambda: says_filled(fresh), 5.0, "the log says so")
         load.wait_for_acks(500, "by three nodes again")
     cluster.wait_ready()
     lose(next_gone)
@@ -71,6 +78,7 @@ def test_nothing_is_lost_with_one_disk_after_the_other(directory):
     # Started as ever, at its old address.
     next_gone.start("--join", f"127.0.0.1:{fresh.peer_port}").wait_ready()
     wait_until(lambda: is_filled(next_gone), 30.0, "it is filled, too")
+    wait_until(lambda: says_filled(next_gone), 5.0, "the log tells of a short fill")
     cluster.wait_ready()
     wait_until(lambda: all(is_filled(server) for server in cluster), 5.0, "all count")
     wait_until(lambda: all(map(reaches_all_replicas, cluster)), what="all know that it counts")
