@@ -14,12 +14,15 @@ SLOWEST = 20
 # The counts that kindred.py, redis-compat-tests/run and GoogleTest print.
 SKIPPED_CASES = r"^(?:\d+ passed, \d+ failed, (?=\d+ skipped)|\[  SKIPPED \] )(\d+) "
 SKIP_DETAILS = r"^(?:skip |\[  SKIPPED \] (?=\S+$))(.*)"
+# Of a case that kindred.py reports as failed: its name, its traceback and the start of its error.
+FAILED_CASE = r"^FAIL .*\nTraceback .*\n(?:  .*\n)*.*"
+CAUSE_LINES = 16
 
 
 class Summary:
     def __init__(self):
         self.passed = self.skipped = 0
-        self.failures, self.skips, self.retries = [], [], []
+        self.failures, self.causes, self.skips, self.retries = [], [], [], []
         self.tests, self.phases = [], []  # (seconds, name)
 
     def add_test(self, test):
@@ -34,6 +37,8 @@ class Summary:
             self.passed += 1
         else:
             self.failures.append(name)
+            cause = "\n".join(re.findall(FAILED_CASE, output, re.M)[:1]) or output
+            self.causes += [name, *(f"  {line:.200}" for line in cause.splitlines()[-CAUSE_LINES:])]
         if skipped:
             self.skipped += skipped
             details = re.findall(SKIP_DETAILS, output, re.M) or [f"{skipped} of its cases"]
@@ -58,7 +63,8 @@ class Summary:
         for title, lines in (("Slowest tests", timed(sorted(self.tests, reverse=True)[:SLOWEST])),
                              ("Phases", timed([*self.phases, total])),
                              ("Retries after a missed time limit", self.retries),
-                             ("Skipped", self.skips), ("Failed", self.failures)):
+                             ("Skipped", self.skips), ("Causes of failures", self.causes),
+                             ("Failed", self.failures)):
             yield f"== {title}"
             yield from (f"  {line}" for line in lines or ["none"])
         yield f"{self.passed} passed, {len(self.failures)} failed, {self.skipped} skipped"

@@ -71,6 +71,9 @@ class Summary(unittest.TestCase):
         self.expect(summary("test_wrong"), 0, 1, 0)
         self.expect(summary("test_wrong_and_slow"), 0, 1, 0)
 
+    def test_the_assertion_that_failed_is_repeated(self):
+        self.assertIn("assert next(results)", self.expect(summary("test_wrong"), 0, 1, 0))
+
     def test_a_missing_case_or_program_is_a_failure(self):
         self.expect(summary("test_good test_missing"), 0, 1, 0)
         self.expect(summary("", program="./missing"), 0, 1, 0)
