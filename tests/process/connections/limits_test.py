@@ -139,7 +139,7 @@ def test_a_command_may_have_millions_of_arguments(directory):
         assert client("del", *(f"k{n}" for n in range(count))) == 0
     grown = peak_bytes(server) - before
     print(f"    {grown / count:.0f} bytes more in memory for each key")
-    assert grown < count * 500 * SLOWNESS
+    assert grown < count * 350 * SLOWNESS
 
 
 def test_the_timeout_spares_whoever_waits(directory):
