@@ -38,6 +38,18 @@ class TransactionStory : public CommandCluster {
     return {Start(kA, at_a), Start(kC, at_c)};
   }
 
+  // An MSET is answered at B. Its verdict is held on lane 0, and A is asked on lane 1.
+  Answer CountAheadOfVerdict() {
+    const auto mset = Start(kB, {"mset", "k", "v", "color", "v"});
+    while (mset->empty() && nodes.DeliverNext()) continue;
+    EXPECT_EQ(*mset, "+OK\r\n");
+    nodes.HoldLane(0);
+    connection = 1;
+    auto count = Start(kA, {"dbsize"});
+    nodes.Tick(10);
+    return count;
+  }
+
   std::vector<Part> PartsAt(size_t node) const {
     std::vector<Part> parts;
     for (const Forward& each : Arrived<Forward>(node)) {
@@ -175,16 +187,20 @@ TEST(Transaction, ThoseOfAllLoopsOfANodeWaitAndRunAsOneBatch) {
   }
 }
 
-TEST(Transaction, AClientCountsItsKeysThoughAnotherLoopHasWrittenThem) {
+TEST(Transaction, ACountThatOvertakesAVerdictWaitsForIt) {
   for (const bool has_rule : {true, false}) {
-    TransactionStory story({.rules = {.tell_client_lanes = has_rule}, .loops = 2});
-    story.Start(story.kB, {"mset", "k", "v", "color", "v"});
-    story.connection = 1;
-    const auto second = story.Start(story.kB, {"mset", "k", "v", "{color}new", "v"});
-    while (second->empty()) ASSERT_TRUE(story.nodes.DeliverNext());
-    story.nodes.HoldLane(0);
-    EXPECT_EQ(story.Run(story.kB, {"dbsize"}), has_rule ? ":3\r\n" : ":2\r\n");
+    TransactionStory story({.rules = {.count_after_verdicts = has_rule}, .loops = 2});
+    const auto count = story.CountAheadOfVerdict();
+    story.nodes.HoldLane({});
+    EXPECT_EQ(story.Await(count), has_rule ? ":2\r\n" : ":0\r\n");
+    EXPECT_LT(story.nodes.now_ms(), SmallCluster::kStartMs + 100);
   }
+}
+
+TEST(Transaction, ACountDoesNotFailWhileATransactionIsInDoubt) {
+  TransactionStory story({.loops = 2});
+  EXPECT_TRUE(story.Await(story.CountAheadOfVerdict()).starts_with(":"));
+  EXPECT_GT(story.SharesKeptBy(story.kA) + story.SharesKeptBy(story.kC), 0u);
 }
 
 // The stored share and the decision make the value durable.

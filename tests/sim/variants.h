@@ -72,7 +72,7 @@ inline constexpr RuleName kRuleNames[] = {
     {"QueueLarge", &Rules::queue_large},
     {"QueueAcrossLoops", &Rules::queue_across_loops},
     {"RunAfterArrival", &Rules::run_after_arrival},
-    {"TellClientLanes", &Rules::tell_client_lanes},
+    {"CountAfterVerdicts", &Rules::count_after_verdicts},
     {"GiveWay", &Rules::give_way},
     {"AwaitShareReplicas", &Rules::await_share_replicas},
     {"SlotsInOrder", &Rules::slots_in_order},

@@ -119,8 +119,7 @@ void CommitRecord::Write(const std::shared_ptr<const Commands>& decide, bool may
 }
 
 // A node that is left out and keeps a share asks for the decision.
-void CommitRecord::Close(Keys keys, bool is_committed, std::span<const uint32_t> lanes,
-                         const Turn& turn) {
+void CommitRecord::Close(Keys keys, bool is_committed, const Turn& turn) {
   if (!is_open()) return;
   const ClusterView& view = *turn.view;
   const Verdict verdict{std::exchange(key_, {}), is_committed};
@@ -131,7 +130,7 @@ void CommitRecord::Close(Keys keys, bool is_committed, std::span<const uint32_t>
     if (peer == kSelf || !view.link_up(hop) || !(tells_all || replicas.contains(peer))) continue;
     Message message = verdict;
     if (hop != peer) message = Relayed<Verdict>{view.NumberOf(peer), verdict};
-    for (const uint32_t lane : lanes) turn.out->sends.push_back({hop, lane, message});
+    turn.out->sends.push_back({hop, turn.loop, std::move(message)});
   }
   parts_.concluder.OnVerdict(verdict, turn);
   if (!is_committed || keys.size() > kShownAtOnceKeysMax) return;

@@ -37,8 +37,8 @@ class CommitRecord {
   // Writes "done" unless a decision exists. `then` keeps this and `terms` alive.
   // REQUIRES: every share is prepared
   void Commit(Keys keys, const Job& terms, const Then& then, const Turn& turn);
-  // Tells the participants on each of these lanes, if it is open.
-  void Close(Keys keys, bool is_committed, std::span<const uint32_t> lanes, const Turn& turn);
+  // Tells the participants, if it is open.
+  void Close(Keys keys, bool is_committed, const Turn& turn);
 
  private:
   void Write(const std::shared_ptr<const Commands>& decide, bool may_stand, const Job& terms,

@@ -144,6 +144,15 @@ void Concluder::OnVerdict(const Verdict& verdict, const Turn& turn) {
   TickDoubts(turn);
 }
 
+std::set<std::string> Concluder::AwaitedVerdicts() const {
+  std::set<std::string> decisions;
+  for (uint32_t index = 0; index < parts_.stripes.size(); ++index) {
+    std::lock_guard lock(parts_.stripes[index].mutex());
+    parts_.primaries[index].ListPrepared(&decisions);
+  }
+  return decisions;
+}
+
 void Concluder::AskForDecisions(const std::vector<UndecidedGroup>& groups, const Turn& turn) {
   for (const UndecidedGroup& group : groups) {
     const bool is_known =

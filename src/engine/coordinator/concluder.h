@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -51,6 +52,8 @@ class Concluder {
   void OnVerdict(const Verdict& verdict, const Turn& turn);
   void OnTick(const Turn& turn);
 
+  // The decisions for whose verdicts this node's primaries wait.
+  std::set<std::string> AwaitedVerdicts() const;
   bool is_showing_transaction() const { return !verdicts_.empty(); }
 
  private:

@@ -106,7 +106,7 @@ void Keyspace::OnLinkDown(Peer peer, const Turn& turn) {
 }
 
 void Keyspace::OnTick(const Turn& turn) {
-  for (const auto& [link, ask] : std::exchange(asked_counts_, {})) OnCountAsk(link, ask, turn);
+  if (!asked_counts_.empty()) TickCounts(turn);
   const uint64_t over_ms = turn.now_ms - parts_.timeout_extension.MoreMs(turn.now_ms);
   ForJobs([&](Job& job) {
     if (job.deadline_ms <= over_ms) return OnDeadline(job, turn);
@@ -179,17 +179,33 @@ void Keyspace::Count(Job& job, const Turn& turn) {
 }
 
 void Keyspace::OnCountAsk(LinkId link, const CountAsk& ask, const Turn& turn) {
-  if (parts_.concluder.is_showing_transaction()) {
-    asked_counts_.emplace_back(link, ask);
-    return;
+  AskedCount asked{link, ask, {}, turn.DeadlineMs(parts_.settings.doubt_ms)};
+  if (parts_.settings.rules.count_after_verdicts)
+    asked.decisions = parts_.concluder.AwaitedVerdicts();
+  CountOrWait(std::move(asked), turn);
+}
+
+void Keyspace::TickCounts(const Turn& turn) {
+  const std::set<std::string> awaited = parts_.concluder.AwaitedVerdicts();
+  for (AskedCount& asked : std::exchange(asked_counts_, {})) {
+    std::erase_if(asked.decisions,
+                  [&](const std::string& each) { return !awaited.contains(each); });
+    CountOrWait(std::move(asked), turn);
   }
+}
+
+void Keyspace::CountOrWait(AskedCount asked, const Turn& turn) {
+  const bool awaits_verdict = !asked.decisions.empty() && turn.now_ms < asked.until_ms;
+  if (awaits_verdict || parts_.concluder.is_showing_transaction())
+    return asked_counts_.push_back(std::move(asked));
+  const CountAsk& ask = asked.ask;
   CountTell tell{ask.id, {}};
   for (const Counts::Number& number : parts_.stripes.CountKeys(turn.topology(), ask.vnodes)) {
     tell.by_db.push_back({number.keys, number.with_expiry, static_cast<uint64_t>(number.untimed),
                           number.MeanExpiryMs()});
   }
-  if (link == kOwnJob) return OnCountTell(kSelf, tell, turn);
-  turn.out->answers.push_back({link, 0, std::move(tell)});
+  if (asked.link == kOwnJob) return OnCountTell(kSelf, tell, turn);
+  turn.out->answers.push_back({asked.link, 0, std::move(tell)});
 }
 
 void Keyspace::OnCountTell(Peer from, const CountTell& tell, const Turn& turn) {

@@ -145,6 +145,13 @@ class Keyspace {
     ScanAsk ask;
     std::vector<UndecidedGroup> undecided;  // with keys in its range, when it was asked for
   };
+  // A count that waits for transactions, whose clients may have been answered before it was asked.
+  struct AskedCount {
+    LinkId link = 0;
+    CountAsk ask;
+    std::set<std::string> decisions;
+    uint64_t until_ms = 0;  // a transaction in doubt is not waited for
+  };
   static constexpr LinkId kOwnJob = 0;  // who asks, in the place of a peer's link
 
   uint64_t NewNumber() { return ++last_number_ | (1ull << 63); }  // apart from the coordinator's
@@ -159,6 +166,8 @@ class Keyspace {
   void Fail(Job& job, const Turn& turn);
   // --- counts and flushes (keyspace.cc)
   void Count(Job& job, const Turn& turn);
+  void TickCounts(const Turn& turn);
+  void CountOrWait(AskedCount asked, const Turn& turn);
   void TellFlush(Job& job, const Turn& turn);
   uint64_t FlushTime(const Job& job, const Turn& turn);
   void GoOnWithFlush(Job& job, const Turn& turn);
@@ -177,8 +186,7 @@ class Keyspace {
   Random random_;
   uint64_t last_number_ = 0;
   std::map<uint64_t, Job> jobs_;
-  std::vector<std::pair<LinkId, CountAsk>>
-      asked_counts_;  // wait until a transaction is shown whole
+  std::vector<AskedCount> asked_counts_;
 };
 
 }  // namespace kindred

@@ -376,14 +376,7 @@ void TransactionRun::TellVerdict(bool is_committed, const Turn& turn) {
         is_committed ? CountChangedKeys(reads_.keys(), computation_->changes()) : kPartsDropped;
     parts_.events.TellEndOfParts(tag, decision_.is_open() ? keys : 0, turn);
   }
-  // A client's next DBSIZE or SCAN takes the links of its own loop, and must not pass the verdict.
-  absl::InlinedVector<uint32_t, 4> lanes = {turn.loop};
-  for (const Job& each : jobs_) {
-    if (is_committed && parts_.settings.rules.tell_client_lanes &&
-        std::ranges::count(lanes, each.client_loop) == 0)
-      lanes.push_back(each.client_loop);
-  }
-  decision_.Close(reads_.keys().record_keys(), is_committed, lanes, turn);
+  decision_.Close(reads_.keys().record_keys(), is_committed, turn);
 }
 
 // --- finish

@@ -133,6 +133,8 @@ class Primary final : private HeldGrants::Owner {
   // What becomes of a transaction of which this primary may keep shares. They are shown as long
   // as `keys_left`, which counts down, is above 0. False: some are left for another call.
   bool OnVerdict(const Verdict& verdict, size_t* keys_left, const Turn& turn);
+  // Adds the decisions of the shares that are prepared and wait for their verdict.
+  void ListPrepared(std::set<std::string>* decisions);
   // The decision cannot be looked up: refuses the commands that wait for its shares.
   void OnInDoubt(const std::string& decision, const Turn& turn);
   // The records that a work has missed (Outbox::Missed), in that order.

@@ -177,6 +177,12 @@ void Primary::AwaitVerdict(PendingWrite& share, const Turn& turn) {
   LookAt(share.doubt_ms);
 }
 
+void Primary::ListPrepared(std::set<std::string>* decisions) {
+  writes_.ForEach([decisions](const PendingWrite& share) {
+    if (share.kept()) decisions->insert(share.message().decision);
+  });
+}
+
 bool Primary::OnVerdict(const Verdict& verdict, size_t* keys_left, const Turn& turn) {
   if (idle()) return true;
   std::vector<Work*> locks;

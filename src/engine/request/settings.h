@@ -50,8 +50,8 @@ struct Rules {
   Rule queue_large = true;           // transactions wait for each other however many keys they have
   Rule queue_across_loops = true;    // and whichever loops their clients are on
   Rule run_after_arrival = true;  // a loop runs them only if it has read its clock since they came
-  Rule tell_client_lanes = true;  // a commit also travels on the links of its clients' loops
-  Rule give_way = true;           // only a request for locks waits long for another transaction
+  Rule count_after_verdicts = true;  // a primary counts keys once its prepared shares have ended
+  Rule give_way = true;              // only a request for locks waits long for another transaction
   Rule await_share_replicas = true;  // a decision stays while a replica of its shares is down
   // Pipelines (pipeline/dependencies.h).
   Rule slots_in_order = true;
