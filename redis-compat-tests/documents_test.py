@@ -91,7 +91,9 @@ def test_redis_py_and_node_redis_go_on_while_a_node_is_killed(directory):
                 wait_until(lambda w=worker, b=before: w.error or w.done >= b + 10, 30, worker.name)
                 assert not worker.error, worker.error
             answer = node.stdout.readline()
-            assert answer == f"{when}: goes on\n", answer + node.communicate()[0]
+            if answer != f"{when}: goes on\n":
+                node.stdin.close()
+                raise AssertionError(answer + node.stdout.read())
 
         try:
             see_them_go_on("whole")
