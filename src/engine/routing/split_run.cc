@@ -45,13 +45,13 @@ SplitRun::SplitRun(const Store& store, Waits& waits, Runners runners, const Requ
 void SplitRun::GoOn(const Turn& turn) {
   if (begins_ || !then_) return;  // a part may end at once
   begins_ = true;
-  const uint64_t before = store_.last_sequence();
-  for (size_t begun = 0; next_ < keys_.count && running_ < Window(); ++begun) {
-    if (begun == kAtOnceMax) {  // the disk may be so many behind
-      const auto go_on = [self = shared_from_this()](const Turn& then) { self->GoOn(then); };
-      waits_.UntilDurable(before, go_on, turn);
+  if (burst_.at_ms != turn.now_ms) burst_ = {turn.now_ms, store_.last_sequence()};
+  while (next_ < keys_.count && running_ < Window()) {
+    if (burst_.parts == kAtOnceMax) {
+      Pause(turn);
       break;
     }
+    ++burst_.parts;
     BeginPart(next_++, turn);
   }
   begins_ = false;
@@ -63,6 +63,17 @@ void SplitRun::GoOn(const Turn& turn) {
                    .failure = join_.failure()};
   if (row_.kind == RowKind::kWrite && join_.is_partial()) MakeUnknown(&result);
   std::exchange(then_, {})(std::move(result), turn);
+}
+
+// The disk may be one burst behind.
+void SplitRun::Pause(const Turn& turn) {
+  if (std::exchange(is_paused_, true)) return;
+  const auto resume = [self = shared_from_this()](const Turn& then) {
+    self->is_paused_ = false;
+    self->burst_ = {then.now_ms, self->store_.last_sequence()};
+    self->GoOn(then);
+  };
+  waits_.UntilDurable(burst_.sequence, resume, turn);
 }
 
 // How many parts may be on their way. The values that other nodes send must fit the client's limit

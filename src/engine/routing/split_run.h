@@ -35,6 +35,15 @@ class SplitRun : public std::enable_shared_from_this<SplitRun> {
   void GoOn(const Turn& turn);
 
  private:
+  // The parts that began at one reading of the clock. They are counted across calls, because a part
+  // that ends within its turn begins the next one.
+  struct Burst {
+    uint64_t at_ms = 0;
+    uint64_t sequence = 0;  // the last before them
+    size_t parts = 0;
+  };
+
+  void Pause(const Turn& turn);
   size_t Window() const;
   void BeginPart(size_t index, const Turn& turn);
   void Add(size_t index, JobResult&& result);
@@ -60,6 +69,8 @@ class SplitRun : public std::enable_shared_from_this<SplitRun> {
   size_t next_ = 0;      // the first part that has not begun
   size_t running_ = 0;   // that have, and are not answered
   bool begins_ = false;  // GoOn is at work
+  Burst burst_;
+  bool is_paused_ = false;
 };
 
 }  // namespace kindred
