@@ -32,7 +32,9 @@ def test_commands_stages_and_storage_are_counted(directory):
     cluster = Cluster(directory, options=OPTIONS).start()
     write_keys(cluster[0], "k")
     with cluster[0].client() as client:
-        client.pipeline([("get", "k1")] * 500 + [("incr", "k1"), ("get",)])
+        # One at a time: without a lease, pipelined reads of a key share one lookup.
+        assert {client("get", "k1") for _ in range(500)} == {b"v"}
+        client.pipeline([("incr", "k1"), ("get",)])
     scrape = Scrape(cluster[0])
     assert scrape("commands_total", command="set", kind="write", outcome="ok") == 200
     assert scrape("commands_total", command="get", kind="read", outcome="ok") == 500
