@@ -69,10 +69,7 @@ async function follow(workers) {
     isBreaking = line.startsWith('kill');
     const before = workers.map(({done}) => done);
     await eventually(async () => workers.every(({done}, i) => done >= before[i] + stride), true);
-    // A stride at a time, so that this waits for progress and demands no speed.
-    for (let strides = 1; line.endsWith('back') && strides <= 5; strides += 1) {
-      await eventually(async () => workers.every(({inRow}) => inRow > strides * stride), true);
-    }
+    if (line.endsWith('back')) await eventually(async () => workers.every(({inRow}) => inRow > 5 * stride), true);
     console.log(`${line}: goes on`);
   }
   isOver = true;
