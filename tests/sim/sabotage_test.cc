@@ -48,7 +48,7 @@ TEST_P(Sabotage, IsCaught) {
 // CheckReads needs write skew, which batch_test.cc has. ConfirmOwners has its story in
 // reaper_test.cc. LocalAcks has its story in sites_test.cc, HeedPolls in settler_test.cc, and
 // StandInActors in stand_in_edits_test.cc. The rules of retries have theirs in
-// golden/retry_test.cc. ForgetShares, QueueLarge, QueueAcrossLoops, TellClientLanes and GiveWay
+// golden/retry_test.cc. ForgetShares, QueueLarge, QueueAcrossLoops, CountAfterVerdicts and GiveWay
 // have theirs in golden/transaction_test.cc, AwaitShareReplicas in decisions_test.cc,
 // RunAfterArrival in group_queue_test.cc, and SettlePresent in vnode_generation_test.cc.
 INSTANTIATE_TEST_SUITE_P(
