@@ -61,7 +61,8 @@ class ByteWriter {
   }
 
  private:
-  void Fixed(std::unsigned_integral auto value) {
+  // Flattened, so that the few bytes are copied without a call of memcpy.
+  [[gnu::flatten, gnu::noinline]] void Fixed(std::unsigned_integral auto value) {
     const auto bytes = BigEndian(value);
     out_->append(reinterpret_cast<const char*>(&bytes), sizeof(bytes));
   }
