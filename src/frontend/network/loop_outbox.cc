@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "base/prefetch.h"
 #include "loop/read_page.h"
 #include "network/loop.h"
 #include "session/server.h"
@@ -84,7 +85,7 @@ void Loop::RouteHandovers(std::vector<Outbox::Handover>& handovers) {
 void Loop::RouteReplies(const std::vector<Outbox::Reply>& replies) {
   absl::InlinedVector<std::pair<uint64_t, const Outbox::Reply*>, 64> sorted;
   for (const Outbox::Reply& reply : replies) {
-    requests_.prefetch(reply.request);
+    PrefetchKey(requests_, reply.request);
     sorted.emplace_back(reply.request, &reply);
   }
   std::ranges::sort(sorted);

@@ -14,6 +14,8 @@
 #include <limits>
 #include <vector>
 
+#include "base/prefetch.h"
+
 namespace kindred {
 
 class EntryTable {
@@ -39,8 +41,8 @@ class EntryTable {
     return kNone;
   }
   void Fetch(uint32_t hash) const {
-    __builtin_prefetch(&hashes_[HomeOf(hash)]);
-    __builtin_prefetch(&pointers_[HomeOf(hash)]);
+    Prefetch(&hashes_[HomeOf(hash)]);
+    Prefetch(&pointers_[HomeOf(hash)]);
   }
   // The first one whose hash is not below this; behind the last one comes the first. REQUIRES:
   // there is one.

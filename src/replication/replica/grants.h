@@ -17,6 +17,7 @@
 #include <string_view>
 
 #include "absl/container/flat_hash_map.h"
+#include "base/prefetch.h"
 #include "message/outbox.h"
 
 namespace kindred {
@@ -53,7 +54,7 @@ class Grants {
   std::optional<Grant> Heed(uint32_t vnode, uint64_t holder, uint64_t until);
 
   const Grant& Of(uint32_t vnode) const;
-  void Fetch(uint32_t vnode) const { grants_.prefetch(vnode); }  // a hint that Of follows
+  void Fetch(uint32_t vnode) const { PrefetchKey(grants_, vnode); }  // a hint that Of follows
 
   // Which peer the holder is; nothing if it has not asked for time since this node has started.
   void HeldBy(uint32_t vnode, Peer peer);

@@ -12,6 +12,8 @@
 #include <cstdint>
 #include <vector>
 
+#include "base/prefetch.h"
+
 namespace kindred {
 
 class BloomFilter {
@@ -21,7 +23,7 @@ class BloomFilter {
   explicit BloomFilter(size_t capacity)
       : capacity_(capacity), lines_(1 + capacity * kBitsOfKey / (64 * kWords)) {}
 
-  void Fetch(uint64_t hash) const { __builtin_prefetch(&lines_[PlaceOf(hash)]); }
+  void Fetch(uint64_t hash) const { Prefetch(&lines_[PlaceOf(hash)]); }
 
   void Add(uint64_t hash) {
     if (MayHave(hash)) return;

@@ -3,6 +3,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <type_traits>
 
 #include "base/bytes.h"
 
@@ -81,6 +82,9 @@ template <typename Format>
 void SummaryLog<Format>::Append(const std::vector<Change>& changes,
                                 rocksdb::ColumnFamilyHandle* meta, rocksdb::WriteBatch* batch) {
   if (changes.empty()) return;
+  if constexpr (std::is_same_v<Summary, Counts>) {
+    for (const Change& change : changes) summary_.Fetch(change.slot, change.db);
+  }
   for (const Change& change : changes) summary_.Apply(change);
   if (position_ >= kLogEntriesMax || logged_bytes_ >= kLogBytesMax) {
     AppendSnapshot(meta, batch);

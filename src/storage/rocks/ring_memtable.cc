@@ -13,9 +13,12 @@
 #include <new>
 #include <optional>
 #include <type_traits>
+#include <utility>
 #include <vector>
 
+#include "base/bytes.h"
 #include "base/check.h"
+#include "base/prefetch.h"
 #include "rocks/huge_page_arena.h"
 
 namespace kindred {
@@ -30,17 +33,22 @@ constexpr size_t kBuckets = kSlots << kPlaceBits;
 constexpr uint8_t kLevels = 12;          // one in four entries reaches the next level
 constexpr uint32_t kEntriesPlain = 16;   // a bucket with more gets upper levels
 constexpr size_t kInternalTagBytes = 8;  // RocksDB's sequence and type behind each user key
-constexpr size_t kFetchDepth = 5;        // entries of a bucket that are fetched ahead
-constexpr size_t kFetchStep = 4;         // buckets between two looks
+constexpr size_t kFetchDepth = 12;       // entries of a bucket that are fetched ahead
+constexpr size_t kFetchStep = 2;         // buckets between two looks
 constexpr size_t kCacheLineBytes = 64;
 constexpr size_t kWordBits = 64;
 
 // Keys of any other shape are welcome, too: the number only has to grow with the key.
-size_t BucketOfKey(std::string_view key) {
+uint64_t PositionOf(std::string_view key) {
+  if (key.size() >= sizeof(uint64_t)) return ByteReader(key).U64() >> 16;
   uint64_t position = 0;
   for (size_t i = 0; i < 6; ++i) {
     position = position << 8 | (i < key.size() ? static_cast<uint8_t>(key[i]) : 0);
   }
+  return position;
+}
+
+size_t BucketAt(uint64_t position) {
   return std::min<uint64_t>(position >> (32 - kPlaceBits), kBuckets - 1);
 }
 
@@ -56,7 +64,7 @@ bool IsBefore(const Slice& a, const Slice& b) {
 }
 
 struct ExpectedInserts {
-  std::vector<size_t> buckets;
+  std::vector<uint64_t> positions;
   size_t done = 0;
 };
 thread_local ExpectedInserts expected_inserts;
@@ -109,8 +117,9 @@ class RingMemtable : public rocksdb::MemTableRep {
 
   size_t bucket_count() const { return bucket_count_; }
   size_t BucketOf(const Slice& internal_key) const {
-    return std::min(BucketOfKey({internal_key.data(), internal_key.size() - kInternalTagBytes}),
-                    bucket_count_ - 1);
+    return std::min(
+        BucketAt(PositionOf({internal_key.data(), internal_key.size() - kInternalTagBytes})),
+        bucket_count_ - 1);
   }
   // The first entry of the bucket that is not before `internal_key`, or null.
   Node* AtOrAfter(size_t bucket, const Slice& internal_key) const;
@@ -210,26 +219,34 @@ void RingMemtable::FetchBehind(size_t bucket) const {
     Node* node = First(other);
     for (size_t i = 0; i < depth && node != nullptr; ++i) node = node->Next(0);
     if (node == nullptr) continue;
-    __builtin_prefetch(node);
-    __builtin_prefetch(node->entry() + kCacheLineBytes);
+    Prefetch(node, (depth == 0 ? 4 : 2) * kCacheLineBytes);  // the first one's value is read
   }
 }
 
+// Walks the buckets of the next inserts side by side, each as far as its insert will.
 void RingMemtable::FetchExpected() const {
   constexpr size_t kTogether = 32;
-  auto& [buckets, done] = expected_inserts;
-  const size_t first = done++;
-  if (first % kTogether != 0 || first + 1 >= buckets.size()) return;
-  const size_t count = std::min(kTogether, buckets.size() - first);
-  std::array<Node*, kTogether> nodes{};
-  for (size_t i = 0; i < count; ++i) __builtin_prefetch(&buckets_[buckets[first + i]]);
-  for (size_t depth = 0; depth <= kFetchDepth; ++depth) {
-    for (size_t i = 0; i < count; ++i) {
-      if (depth > 0 && nodes[i] == nullptr) continue;
-      nodes[i] = depth == 0 ? First(buckets[first + i]) : nodes[i]->Next(0);
-      if (nodes[i] == nullptr) continue;
-      __builtin_prefetch(nodes[i]);
-      __builtin_prefetch(nodes[i]->entry() + kCacheLineBytes / 2);
+  const size_t first = expected_inserts.done++;
+  std::span<const uint64_t> positions = expected_inserts.positions;
+  if (first % kTogether != 0 || first + 1 >= positions.size()) return;
+  positions = positions.subspan(first, std::min(kTogether, positions.size() - first));
+  for (uint64_t position : positions) Prefetch(&buckets_[BucketAt(position)]);
+  std::array<std::pair<Node*, uint64_t>, kTogether> walks;
+  size_t walking = 0;
+  const auto step_to = [&](Node* node, uint64_t position) {
+    if (node == nullptr) return;
+    Prefetch(node);
+    Prefetch(node->entry() + kCacheLineBytes / 2);
+    walks[walking++] = {node, position};
+  };
+  for (uint64_t position : positions) {
+    // A long bucket is searched from its upper levels.
+    if (buckets_[BucketAt(position)].entries <= kEntriesPlain)
+      step_to(First(BucketAt(position)), position);
+  }
+  while (walking > 0) {
+    for (const auto& [node, position] : std::span(walks).first(std::exchange(walking, 0))) {
+      if (PositionOf(KeyOf(node).ToStringView()) < position) step_to(node->Next(0), position);
     }
   }
 }
@@ -456,9 +473,9 @@ class RingMemtableFactory : public rocksdb::MemTableRepFactory {
 void ExpectRingInserts(std::span<const std::string_view> keys) {
   constexpr size_t kKeysMax = 65'536;
   expected_inserts.done = 0;
-  expected_inserts.buckets.clear();
+  expected_inserts.positions.clear();
   for (std::string_view key : keys.first(std::min(keys.size(), kKeysMax)))
-    expected_inserts.buckets.push_back(BucketOfKey(key));
+    expected_inserts.positions.push_back(PositionOf(key));
 }
 
 std::shared_ptr<rocksdb::MemTableRepFactory> NewRingMemtableFactory() {

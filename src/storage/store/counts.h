@@ -14,6 +14,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/numeric/int128.h"
+#include "base/prefetch.h"
 
 namespace kindred {
 
@@ -48,6 +49,8 @@ class Counts {
   using Numbers = absl::flat_hash_map<std::pair<uint16_t, uint8_t>, Number>;
 
   void Apply(const CountChange& change);
+  // A hint that Apply follows.
+  void Fetch(uint16_t slot, uint8_t db) const { PrefetchKey(numbers_, std::pair(slot, db)); }
   Number Of(uint16_t slot, uint8_t db) const;
   // False: all its numbers are zero. Quicker than to look at each.
   bool MayHave(uint16_t slot) const { return touched_[slot % touched_.size()]; }
