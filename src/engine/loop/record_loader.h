@@ -45,7 +45,13 @@ class RecordLoader {
     DeferUntilLoaded(stripe, std::move(to_load), later());
     return nullptr;
   }
-  // The same for several keys; the entries stay where they are as long as they are held on to.
+  // The same for a caller that only reads it, and at once (Stripe::Borrow).
+  template <typename Later>
+  const CachedRecord* BorrowOrDefer(Stripe& stripe, const std::string& key, const Later& later) {
+    const CachedRecord* entry = IsLoading(key) ? nullptr : stripe.Borrow(key);
+    return entry != nullptr ? entry : FindOrDefer(stripe, key, later);
+  }
+  // FindOrDefer for several keys; the entries stay where they are as long as they are held on to.
   // All that are missing are loaded together.
   template <typename Later>
   std::optional<HeldRecords> FindAllOrDefer(Stripe& stripe, std::span<const std::string> keys,

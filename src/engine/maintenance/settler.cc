@@ -55,8 +55,8 @@ Stripe& Settler::StripeOf(const std::string& key, const Turn& turn) {
   return deps_.stripes.OfVnode(turn.view->VnodeOfRecordKey(key));
 }
 
-CachedRecord* Settler::Find(Stripe& stripe, const std::string& key) {
-  return deps_.loader.FindOrDefer(stripe, key, [] { return [](const Turn&) {}; });
+const CachedRecord* Settler::Find(Stripe& stripe, const std::string& key) {
+  return deps_.loader.BorrowOrDefer(stripe, key, [] { return [](const Turn&) {}; });
 }
 
 void Settler::Take(Stripe& stripe, const Turn& turn) {
@@ -163,7 +163,7 @@ void Settler::Begin(Waiting waiting, const Turn& turn) {
   std::ranges::sort(keys);
   keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
   deps_.floors.NoteKeys(keys);
-  std::vector<Round> rounds;
+  std::vector<std::string> own;
   for (std::string& key : keys) {
     const uint32_t vnode = turn.view->VnodeOfRecordKey(key);
     const ReplicaSet& replicas = view.ReplicasOf(vnode);
@@ -182,8 +182,23 @@ void Settler::Begin(Waiting waiting, const Turn& turn) {
     if (view.PrimaryOf(vnode) != kSelf) continue;
     if (waiting.tries == kSettleTriesMax) {
       Postpone(key, turn);
-      continue;
+    } else {
+      own.push_back(std::move(key));
     }
+  }
+  std::vector<Round> rounds = RoundsFor(std::move(own), waiting.tries, &again, turn);
+  Wait(std::move(again), waiting.tries + 1, turn);
+  if (!rounds.empty()) AskForRounds(std::move(rounds), turn);
+}
+
+std::vector<Settler::Round> Settler::RoundsFor(std::vector<std::string> keys, uint32_t tries,
+                                               std::vector<std::string>* again, const Turn& turn) {
+  const ClusterView& view = *turn.view;
+  std::vector<Round> rounds;
+  for (size_t i = 0; i < keys.size(); ++i) {
+    PrefetchFrom(i, keys, std::identity(), deps_.stripes, view);
+    std::string& key = keys[i];
+    const ReplicaSet& replicas = view.ReplicasOf(view.VnodeOfRecordKey(key));
     std::optional<uint64_t> digest;
     {
       Stripe& stripe = StripeOf(key, turn);
@@ -195,7 +210,7 @@ void Settler::Begin(Waiting waiting, const Turn& turn) {
       }
     }
     if (!digest.has_value()) {
-      again.push_back(std::move(key));
+      again->push_back(std::move(key));
       continue;
     }
     const auto fits = [&](const Round& round) {
@@ -203,12 +218,11 @@ void Settler::Begin(Waiting waiting, const Turn& turn) {
     };
     auto round = std::ranges::find_if(rounds, fits);
     if (round == rounds.end()) {
-      round = rounds.insert(rounds.end(), NewRound(replicas, waiting.tries, view));
+      round = rounds.insert(rounds.end(), NewRound(replicas, tries, view));
     }
     round->items.push_back({std::move(key), *digest});
   }
-  Wait(std::move(again), waiting.tries + 1, turn);
-  if (!rounds.empty()) AskForRounds(std::move(rounds), turn);
+  return rounds;
 }
 
 RollbackGuard::OwnMark Settler::OwnMark() {
@@ -286,11 +300,12 @@ void Settler::LookAt(const SettleAsk::Item& item, uint32_t index,
     if (item.digest != 0) stripe.watched().OnTombstone(item.key, item.digest);
   } else if (may_go) {
     std::lock_guard lock(stripe.mutex());
-    const CachedRecord* entry = deps_.loader.FindOrDefer(stripe, item.key, [&] {
+    const auto later = [&] {
       return [this, item, index, answer, epoch = turn.view->dealt_epoch()](const Turn& then) {
         if (then.view->dealt_epoch() == epoch) LookAt(item, index, answer, then);
       };
-    });
+    };
+    const CachedRecord* entry = deps_.loader.BorrowOrDefer(stripe, item.key, later);
     if (entry == nullptr) return;
     may_go = stripe.DigestToSettle(*entry) == item.digest;
   }

@@ -117,6 +117,9 @@ class Settler {
   void Wait(std::vector<std::string> keys, uint32_t tries, const Turn& turn);
   size_t RoomForPages() const;
   void Begin(Waiting waiting, const Turn& turn);
+  // Of keys whose primary this node is. Those that are busy, or not in memory, go to `again`.
+  std::vector<Round> RoundsFor(std::vector<std::string> keys, uint32_t tries,
+                               std::vector<std::string>* again, const Turn& turn);
   void AskForRounds(std::vector<Round> rounds, const Turn& turn);
   void OnPolled(Peer from, const SettleTell& tell, const Turn& turn);
   void End(Round& round, const Turn& turn);
@@ -132,7 +135,7 @@ class Settler {
   void SendIfWhole(Answer& answer, const Turn& turn);  // one less is open
   void Postpone(const std::string& key, const Turn& turn);
   // Null: it is not in memory, but is on its way there.
-  CachedRecord* Find(Stripe& stripe, const std::string& key);
+  const CachedRecord* Find(Stripe& stripe, const std::string& key);
   Stripe& StripeOf(const std::string& key, const Turn& turn);
 
   const Deps deps_;

@@ -47,11 +47,9 @@ struct CachedRecord {
 
  private:
   friend class RecordCache;
-  // Among the open ones that may be packed; see RecordCache.
-  CachedRecord* newer = nullptr;
-  CachedRecord* older = nullptr;
-  uint64_t charged : 63 = 0;   // bytes
-  bool is_listed : 1 = false;  // it stands between those two
+  static constexpr size_t kUnlisted = SIZE_MAX;
+  size_t listed_at = kUnlisted;  // among the open ones that may be packed
+  size_t charged = 0;            // bytes
 };
 static_assert(sizeof(CachedRecord) <= 256);
 

@@ -1,5 +1,6 @@
 #include "cache/record_cache.h"
 
+#include <span>
 #include <utility>
 
 #include "base/allocated_bytes.h"
@@ -15,6 +16,7 @@ namespace {
 constexpr int kLooksMax = 16;
 
 constexpr uintptr_t kPackedBit = 1;
+constexpr size_t kPackedBytes = 192;  // of a longer one the processor fetches the rest by itself
 
 PackedRecord* PackedAt(uintptr_t pointer) {
   const bool is_packed = (pointer & kPackedBit) != 0;
@@ -59,7 +61,6 @@ RecordCache::~RecordCache() {
 RecordCache::Glance RecordCache::GlanceOf(std::string_view key) { return {Hash32(key)}; }
 
 const CachedRecord* RecordCache::FetchEntry(Glance key) const {
-  constexpr size_t kPackedBytes = 192;  // of a longer one the processor fetches the rest by itself
   const size_t place = table_.Find(key.hash, [](uintptr_t) { return true; });
   if (place == EntryTable::kNone) return nullptr;
   const uintptr_t pointer = table_.At(place);
@@ -137,7 +138,7 @@ CachedRecord* RecordCache::Insert(std::string_view key, Record record) {
   entry->use = uses_.First();
   table_.Insert(Hash32(key), PointerTo(entry));
   ChargeTable();
-  Link(*entry);
+  List(*entry);
   Resized(*entry);
   return entry;
 }
@@ -148,7 +149,7 @@ void RecordCache::Resized(CachedRecord& entry) {
     return;
   }
   const size_t now = BytesOf(entry);
-  if (!entry.is_listed) Link(entry);  // it may be small enough by now
+  if (entry.listed_at == CachedRecord::kUnlisted) List(entry);  // it may be small enough by now
   open_bytes_ += now - entry.charged;
   Charge(entry.charged, now);
   entry.charged = now;
@@ -163,14 +164,17 @@ CachedRecord* RecordCache::Open(size_t place) {
   table_.Replace(place, PointerTo(entry));
   Charge(BytesOf(*packed), 0);
   PackedRecord::Delete(packed);
-  Link(*entry);
+  List(*entry);
   Resized(*entry);
   return entry;
 }
 
 void RecordCache::Pack(size_t place) {
   CachedRecord* entry = OpenAt(table_.At(place));
-  Unlink(*entry);
+  // Or a load that keeps deleting keys would fill the cache with their names.
+  const bool is_collected = entry->record.empty() && entry->sequence != 0;
+  if (is_collected && !awaited_.Has(entry->key())) return Evict(place);
+  Unlist(*entry);
   PackedRecord* packed = PackedRecord::Make(*entry, grants_);
   if (packed == nullptr) return;
   packed->set_used(true);  // the hand may be about to come
@@ -179,30 +183,31 @@ void RecordCache::Pack(size_t place) {
   delete entry;
 }
 
+// It packs a little more than it has to, so that several entries wait for their memory together.
 void RecordCache::PackSome(const CachedRecord* keep) {
-  for (int looks = 1; open_bytes_ > budget_.open_share() && open_ > 1 && looks <= kLooksMax;
+  const size_t share = budget_.open_share();
+  if (open_bytes_ <= share) return;
+  FetchToPack();
+  for (int looks = 1; open_bytes_ > share - share / 256 && open_.size() > 1 && looks <= kLooksMax;
        ++looks) {
-    CachedRecord& entry = *oldest_;
+    if (open_hand_ >= open_.size()) open_hand_ = 0;
+    CachedRecord& entry = *open_[open_hand_++];
     const bool is_spared = entry.used && looks < kLooksMax;
     entry.used = false;
-    if (is_spared || &entry == keep || !entry.Evictable(durable_)) {
-      Unlink(entry);
-      Link(entry);
-    } else {
-      Pack(PlaceOf(entry.key()));
-    }
-    FetchOldest();
+    if (!is_spared && &entry != keep && entry.Evictable(durable_)) Pack(PlaceOf(entry.key()));
   }
 }
 
-// Nobody has looked at them for long. So that the next time need not wait for their memory it is
-// fetched in two steps: the entry itself, and once that is there what it leads to.
-void RecordCache::FetchOldest() const {
-  if (oldest_ == nullptr || oldest_->newer == nullptr) return;
-  Prefetch(oldest_->newer, sizeof(CachedRecord));
-  table_.Fetch(Hash32(oldest_->key()));
-  if (!oldest_->record.versions.empty()) {
-    const std::string& payload = oldest_->record.versions.front().payload;
+// In two steps: the entries themselves, and then what they lead to.
+void RecordCache::FetchToPack() const {
+  auto next = std::span(open_).subspan(open_hand_ < open_.size() ? open_hand_ : 0);
+  next = next.first(std::min<size_t>(next.size(), kLooksMax));
+  for (const CachedRecord* entry : next) Prefetch(entry, sizeof(CachedRecord));
+  for (const CachedRecord* entry : next) {
+    if (entry->used) continue;
+    table_.Fetch(Hash32(entry->key()));
+    if (entry->record.versions.empty()) continue;
+    const std::string& payload = entry->record.versions.front().payload;
     Prefetch(payload.data(), std::min<size_t>(payload.size(), 128));
   }
 }
@@ -227,7 +232,8 @@ void RecordCache::EndChange(size_t place) {
 const CachedRecord* RecordCache::At(size_t place, CachedRecord* opened) const {
   constexpr size_t kPlacesAhead = 12;  // callers walk through all places
   if (const uintptr_t ahead = table_.At(std::min(place + kPlacesAhead, places() - 1)))
-    Prefetch(OpenAt(ahead & ~kPackedBit), sizeof(CachedRecord));
+    Prefetch(OpenAt(ahead & ~kPackedBit),
+             PackedAt(ahead) != nullptr ? kPackedBytes : sizeof(CachedRecord));
   const uintptr_t pointer = table_.At(place);
   const PackedRecord* packed = PackedAt(pointer);
   if (packed == nullptr) return OpenAt(pointer);
@@ -281,7 +287,7 @@ void RecordCache::Evict(size_t place) {
   } else {
     CachedRecord* entry = OpenAt(table_.At(place));
     evicted_ = std::max({evicted_, entry->sequence, entry->logged_sequence});
-    if (entry->is_listed) Unlink(*entry);
+    if (entry->listed_at != CachedRecord::kUnlisted) Unlist(*entry);
     Charge(entry->charged, 0);
     delete entry;
   }
@@ -294,21 +300,18 @@ void RecordCache::ChargeTable() {
   table_bytes_ = now;
 }
 
-void RecordCache::Link(CachedRecord& entry) {
-  entry.older = newest_;
-  (newest_ != nullptr ? newest_->newer : oldest_) = &entry;
-  newest_ = &entry;
-  entry.is_listed = true;
-  ++open_;
+void RecordCache::List(CachedRecord& entry) {
+  entry.listed_at = open_.size();
+  open_.push_back(&entry);
   open_bytes_ += entry.charged;
 }
 
-void RecordCache::Unlink(CachedRecord& entry) {
-  (entry.newer != nullptr ? entry.newer->older : newest_) = entry.older;
-  (entry.older != nullptr ? entry.older->newer : oldest_) = entry.newer;
-  entry.newer = entry.older = nullptr;
-  entry.is_listed = false;
-  --open_;
+// The last one takes its place. In PackSome, that puts a new entry just behind the hand.
+void RecordCache::Unlist(CachedRecord& entry) {
+  open_[entry.listed_at] = open_.back();
+  open_.back()->listed_at = entry.listed_at;
+  open_.pop_back();
+  entry.listed_at = CachedRecord::kUnlisted;
   open_bytes_ -= entry.charged;
 }
 

@@ -2,7 +2,7 @@
 // stripes share: one whose keys are in demand has what the others do not use. The cache is where a
 // stripe's records live: every read and write goes through an entry, and an entry whose latest
 // change is not durable yet, or that somebody holds on to, stays. An entry for a key that does not
-// exist is an empty record.
+// exist is an empty record. If a write has emptied it, it is dropped instead of being packed.
 //
 // Entries are *open*, as those want them who work on them, or *packed* (cache/packed_record.h),
 // which takes less than half of the memory. Who finds an entry has it opened. So that most are
@@ -24,6 +24,7 @@
 #include <cstdint>
 #include <optional>
 #include <string_view>
+#include <vector>
 
 #include "base/frequency_sketch.h"
 #include "cache/awaited_keys.h"
@@ -143,22 +144,22 @@ class RecordCache {
 
   size_t bytes() const { return bytes_; }  // all that it takes of the heap
   size_t size() const { return table_.size(); }
-  size_t open() const { return open_; }  // entries
+  size_t open() const { return open_.size(); }  // entries
 
  private:
   size_t PlaceOf(std::string_view key) const;
   CachedRecord* Open(size_t place);
   void Pack(size_t place);
   void PackSome(const CachedRecord* keep);
-  void FetchOldest() const;
+  void FetchToPack() const;
   bool MayGo(size_t place, bool is_last, const CachedRecord* keep);
   void Evict(size_t place);
   void PutBack();
   CachedRecord* OpenToChange(size_t place);
   void EndChange(size_t place);
 
-  void Link(CachedRecord& entry);
-  void Unlink(CachedRecord& entry);
+  void List(CachedRecord& entry);
+  void Unlist(CachedRecord& entry);
   void ChargeTable();
   void Charge(size_t before, size_t now) {
     bytes_ += now - before;
@@ -176,11 +177,9 @@ class RecordCache {
   size_t table_bytes_ = 0;
   uint32_t hand_ = 0;  // the hash from which on entries are looked at next
 
-  // The open ones, but for those that are too large to be packed; the newest was opened last, or
-  // passed over.
-  CachedRecord* newest_ = nullptr;
-  CachedRecord* oldest_ = nullptr;
-  size_t open_ = 0;
+  // The open ones, but for those that are too large to be packed.
+  std::vector<CachedRecord*> open_;
+  size_t open_hand_ = 0;  // the next of them to be looked at
   size_t open_bytes_ = 0;
 
   SharedNumbers grants_;

@@ -52,6 +52,7 @@ class Twins {
   explicit Twins(uint64_t seed) : random_(seed) {}
 
   void Step() {
+    DropCollected();
     const std::string key = PackedKey(random_.Below(60));
     const uint64_t what = random_.Below(20);
     if (what == 0) return Flush();
@@ -61,6 +62,16 @@ class Twins {
   size_t open() const { return packing_.open(); }
 
  private:
+  // An emptied record is dropped instead of being packed, and no other.
+  void DropCollected() {
+    for (uint64_t i = 0; i < 60; ++i) {
+      const std::string key = PackedKey(i);
+      if (packing_.UseOf(key).has_value() || !plain_.UseOf(key).has_value()) continue;
+      ASSERT_TRUE(plain_.Borrow(key)->record.empty());
+      plain_.Drop(key, kDurable);
+    }
+  }
+
   // What one finds the other finds.
   template <typename Find>
   void Both(const Find& find) {

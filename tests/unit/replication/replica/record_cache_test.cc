@@ -40,6 +40,15 @@ TEST(RecordCache, FindsWhatWasInserted) {
   EXPECT_EQ(cache.size(), 1u);
 }
 
+TEST(RecordCache, CollectedKeysLeaveACacheThatHasRoomOnceTheyAreDurable) {
+  CacheBudget budget(1 << 20, 1, /*open_bytes_max=*/0);
+  RecordCache cache(budget);
+  for (int i = 0; i < 100; ++i) cache.Insert(KeyOf(i), Record())->sequence = i + 1;
+  for (int i = 0; i < 100; ++i) cache.Trim(60, nullptr);
+  EXPECT_EQ(cache.size(), 40u);
+  EXPECT_EQ(cache.evicted(), 60u);
+}
+
 TEST(RecordCache, WhatWasUsedIsSparedOnce) {
   CacheBudget budget(BytesOf(3), 1);
   RecordCache cache(budget);
