@@ -9,6 +9,8 @@
 #include <string>
 #include <vector>
 
+#include "replica/stored_entries.h"
+#include "store/keys.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/world.h"
 
@@ -172,6 +174,54 @@ TEST(ExpiredEvents, EachRuleThatIsLeftOutIsNoticed) {
   EXPECT_TRUE(IsMissed(&Rules::expire_decided, 216));
   EXPECT_TRUE(IsMissed(&Rules::resend_events));
   EXPECT_TRUE(IsMissed(&Rules::drop_repeats));
+}
+
+// Keys live so briefly that many reach a replica after their time, and while it sweeps. Returns how
+// many are stored with an expiry but without an entry, which no sweep would find.
+size_t LostExpiryEntries(uint64_t seed, const Rules& rules) {
+  WorldOptions options;
+  options.rules = rules;
+  options.healing = true;
+  World world(seed, options);
+  for (size_t i = 0; i < 1500; ++i) {
+    const std::string ttl = std::to_string(1 + world.random().Below(10));
+    if (world.can_serve_clients(i % 3))
+      world.Command(i % 3, {"set", "k" + std::to_string(i), "v", "px", ttl}, {}, kExpiryTimeoutMs,
+                    [](auto&&...) {});
+    world.RunUntil(world.now_us() + 500);
+  }
+  world.Heal();
+  world.RunUntil(world.now_us() + 500'000);
+  size_t lost = 0;
+  for (size_t node = 0; node < 3; ++node) {
+    auto& store = world.node(node).store();
+    store.Sync();
+    for (const Entry& entry : store.Scan({Column::kRecords, {}, {}, SIZE_MAX, SIZE_MAX})) {
+      const Record record = *DecodeStoredRecord(entry.value);
+      lost += std::ranges::count_if(record.versions, [&](const Version& version) {
+        std::string value;
+        return version.expires_ms != kNever &&
+               store.Load(Column::kExpiry, ExpiryKey(version.expires_ms, entry.key), &value) !=
+                   Found::kFound;
+      });
+    }
+  }
+  return lost;
+}
+
+TEST(ExpiryRanges, DeleteOnlyWhatWasSwept) {
+  for (uint64_t seed = 1; seed <= 20; ++seed)
+    EXPECT_EQ(LostExpiryEntries(seed, {}), 0u) << "seed " << seed;
+}
+
+TEST(ExpiryRanges, EachRuleThatIsLeftOutIsNoticed) {
+  for (const auto rule : {&Rules::spare_late_expiries, &Rules::sweep_durable}) {
+    Rules rules;
+    rules.*rule = false;
+    uint64_t seed = 1;
+    while (seed <= 20 && LostExpiryEntries(seed, rules) == 0) ++seed;
+    EXPECT_LE(seed, 20u);
+  }
 }
 
 TEST(ExpiredInFlight, AKeyThatExpiresBeforeItIsAcknowledgedIsCollected) {

@@ -163,6 +163,7 @@ World::World(uint64_t seed, const WorldOptions& options)
     }
   }
   settings.frame_entries_max = std::array<uint32_t, 3>{1, 3, 512}[seed % 3];
+  settings.expiry_range_min = 1 + seed % 2;
   settings.streamed_keys_min = seed % 4 == 0 ? 32 : 1;
   if (options.healing) settings.anti_entropy_ms = 300;
   if (options.healing && seed % 2 == 0) settings.scrub_ms = 1000;

@@ -83,7 +83,7 @@ absl::Status OpenOnce(const std::string& dir, RocksSettings settings) {
   if (!store.ok()) return store.status();
   Batch batch = WithoutCleanShutdown();
   batch.digests.push_back(kForgetDigests);
-  batch.DeleteSearchRange(kIndexBuildsKey, kIndexDataEnd);
+  batch.DeleteRange(Column::kSearch, kIndexBuildsKey, kIndexDataEnd);
   SetCounts(CountAgain(**store), (*store)->LoadCounts(), &batch);
   (*store)->Start({});
   if ((*store)->WaitDurable((*store)->Commit(std::move(batch)), kSyncMax)) {

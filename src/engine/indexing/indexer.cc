@@ -74,8 +74,8 @@ void Indexer::FollowDefinitions(const Turn& turn) {
   const auto commit = [this, dropped](const Turn& then) {
     Batch batch;
     for (const auto& [id, build] : dropped)
-      batch.DeleteSearchRange(search::IndexPrefix(id),
-                              id == UINT64_MAX ? kIndexDataEnd : search::IndexPrefix(id + 1));
+      batch.DeleteRange(Column::kSearch, search::IndexPrefix(id),
+                        id == UINT64_MAX ? kIndexDataEnd : search::IndexPrefix(id + 1));
     CommitBuilds(std::move(batch), then);
     if (dropped.empty()) return;
     deps_.waits.UntilDurable(

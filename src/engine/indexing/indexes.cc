@@ -31,7 +31,7 @@ void Indexes::RestoreBuilds() {
   if (deps_.store.Load(Column::kSearch, kIndexBuildsKey, &bytes) != Found::kFound) return;
   if (auto builds = DecodeBuilds(bytes)) return set_builds(*std::move(builds));
   Batch batch;
-  batch.DeleteSearchRange(kIndexBuildsKey, kIndexDataEnd);
+  batch.DeleteRange(Column::kSearch, kIndexBuildsKey, kIndexDataEnd);
   deps_.store.Commit(std::move(batch));
 }
 

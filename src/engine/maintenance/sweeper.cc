@@ -16,10 +16,7 @@ namespace kindred {
 namespace {
 constexpr uint64_t kIdleMs = 100;      // between two passes
 constexpr uint32_t kEntriesMax = 500;  // buried in one turn, so that no client waits long for it
-constexpr uint64_t kLateMs = 10'000;   // so much before the last pass the next one begins
-// After a look back that has taken some time, it rests so many times as long.
-constexpr uint64_t kLookBackRest = 40;
-constexpr uint64_t kQuickLookMs = 5;
+constexpr uint64_t kLateMs = 10'000;   // so far a pass goes back for late entries
 constexpr uint64_t kSweepFromStartMs = 60'000;
 constexpr uint64_t kMergesMs = 500;  // so soon a pass from the start follows if merges are due
 constexpr uint64_t kDecisionsMs = 1000;
@@ -102,15 +99,18 @@ void Sweeper::BeginExpired(const Turn& turn) {
   began_ms_ = turn.now_ms;
   next_ms_ = turn.now_ms + kIdleMs;
   const uint64_t left_ms = std::exchange(left_ms_, UINT64_MAX);
-  if (TakeHasMergesDue()) LookForMerges(turn);
+  const Rules& rules = deps_.settings.rules;
+  const uint64_t late_ms =
+      deps_.stripes.expiry_column().BeginSweep(rules.spare_late_expiries ? turn.time_ms : 0);
+  if (TakeHasMergesDue()) LookForMerges(turn);  // takes each stripe's lock
+  if (rules.sweep_durable) pass_sequence_ = deps_.store.last_sequence();
   if (turn.now_ms >= from_start_ms_) {
     from_start_ms_ = turn.now_ms + kSweepFromStartMs;
     from_.clear();
   } else {
-    looks_back_ = turn.now_ms >= look_back_ms_;
-    const uint64_t back_ms = looks_back_ ? kLateMs : kIdleMs;
-    const uint64_t late_ms = std::max(std::min(pass_ms_, turn.time_ms), back_ms) - back_ms;
-    from_ = ExpiryKey(std::min(late_ms, left_ms), {});
+    const uint64_t swept_ms = std::min(pass_ms_, turn.time_ms);
+    const uint64_t back_ms = std::max(late_ms, swept_ms - std::min(swept_ms, kLateMs));
+    from_ = ExpiryKey(std::min({swept_ms, back_ms, left_ms}), {});
   }
   until_ms_ = pass_ms_ = turn.time_ms;
   NextPage(turn);
@@ -147,8 +147,8 @@ void Sweeper::AskForTrim(const std::string& record_key, const Turn& turn) {
 void Sweeper::NextPage(const Turn& turn) {
   scanning_ = deps_.eviction.active_expiry() && !deps_.disk.failed() && !Pauses(turn);
   if (scanning_) {
-    // It need not wait for what has been written last, least of all by the page before.
-    page_sequence_ = deps_.store.durable();
+    // It need not wait for what the page before has written.
+    page_sequence_ = std::max(pass_sequence_, deps_.store.durable());
     pages_.Read({.after = page_sequence_,
                  .expiry = true,
                  .from = from_,
@@ -162,9 +162,6 @@ void Sweeper::NextPage(const Turn& turn) {
 }
 
 void Sweeper::OnScanned(const Page& entries, const Turn& turn) {
-  const uint64_t took_ms = turn.now_ms - began_ms_;
-  if (std::exchange(looks_back_, false) && took_ms > kQuickLookMs)
-    look_back_ms_ = turn.now_ms + std::min(kLookBackRest * (took_ms - kQuickLookMs), kLateMs / 2);
   if (entries.empty()) {
     scanning_ = false;
     // The next pass may find all of it again, so it rests as long as this one took.
@@ -176,14 +173,33 @@ void Sweeper::OnScanned(const Page& entries, const Turn& turn) {
   from_ = entries.back().key + '\0';  // behind it
   ++open_;
   awaits_page_ = true;
-  cached_ = 0;
-  for (size_t i = 0; i < entries.size(); ++i) {
-    PrefetchFrom(i, entries, RecordKeyOfExpiry, deps_.stripes, *turn.view);
-    Sweep(entries[i], are_cached_ ? std::nullopt : std::optional(page_sequence_), false, turn);
-  }
-  are_cached_ = cached_ >= entries.size() - entries.size() / 16;
+  SweepPage(entries, turn);
   for (const std::string& key : std::exchange(to_trim_, {})) AskForTrim(key, turn);
   OnOneDone(turn);
+}
+
+void Sweeper::SweepPage(std::span<const Entry> entries, const Turn& turn) {
+  Source source;
+  if (!are_cached_) source.as_of = page_sequence_;
+  source.deletes_ranges = entries.size() >= deps_.settings.expiry_range_min;
+  cached_ = 0;
+  size_t run = 0;  // from here on the entries are still to be deleted
+  for (size_t i = 0; i < entries.size(); ++i) {
+    PrefetchFrom(i, entries, RecordKeyOfExpiry, deps_.stripes, *turn.view);
+    if (Sweep(entries[i], source, turn) == Burial::kEntryLeft) continue;
+    DeleteEntries(entries.subspan(run, i - run));
+    run = i + 1;
+  }
+  DeleteEntries(entries.subspan(run));
+  are_cached_ = cached_ >= entries.size() - entries.size() / 16;
+}
+
+// If they stay, the next pass finds no version behind them, and drops them one by one.
+void Sweeper::DeleteEntries(std::span<const Entry> run) {
+  if (run.empty() ||
+      deps_.stripes.expiry_column().DeleteSwept(run, deps_.settings.expiry_range_min, deps_.store))
+    return;
+  left_ms_ = std::min(left_ms_, SplitExpiryKey(run.front().key)->expires_ms);
 }
 
 void Sweeper::OnOneDone(const Turn& turn) {
@@ -197,61 +213,68 @@ bool Sweeper::ExpiresByWrite(std::string_view record_key, const Turn& turn) {
          DbOf(record_key) != kOwnDatabase && replicas.size() > 1 && replicas.Has(kSelf);
 }
 
-void Sweeper::Sweep(const Entry& expired, std::optional<uint64_t> as_of, bool is_told,
-                    const Turn& turn) {
-  if (!BuryHere(expired, as_of, is_told, turn)) AskPrimary(expired.key, turn);
+Sweeper::Burial Sweeper::Sweep(const Entry& expired, const Source& source, const Turn& turn) {
+  const Burial burial = BuryHere(expired, source, turn);
+  if (burial == Burial::kNeedsWrite) AskPrimary(expired.key, turn);
+  return burial;
 }
 
-// False: it has to be written.
-bool Sweeper::BuryHere(const Entry& expired, std::optional<uint64_t> as_of, bool is_told,
-                       const Turn& turn) {
+Sweeper::Burial Sweeper::BuryHere(const Entry& expired, const Source& source, const Turn& turn) {
   const auto fields = SplitExpiryKey(expired.key);
-  if (!fields.has_value()) return true;
+  if (!fields.has_value()) return Burial::kDone;
   const std::string key(fields->record_key);
   Stripe& stripe = deps_.stripes.OfVnode(turn.view->VnodeOfRecordKey(key));
   std::lock_guard lock(stripe.mutex());
   if (stripe.cache().UseOf(key).has_value()) ++cached_;
-  CachedRecord* entry = as_of.has_value() ? stripe.FindAsOf(*as_of, key, expired.value) : nullptr;
+  CachedRecord* entry =
+      source.as_of.has_value() ? stripe.FindAsOf(*source.as_of, key, expired.value) : nullptr;
   if (entry == nullptr) {
     entry = deps_.loader.FindOrDefer(stripe, key, [&] {
-      return [this, expired, is_told](const Turn& later) { Sweep(expired, {}, is_told, later); };
+      return [this, expired, is_told = source.is_told](const Turn& later) {
+        Sweep(expired, {.is_told = is_told}, later);
+      };
     });
   }
-  if (entry == nullptr) return true;
+  if (entry == nullptr) return Burial::kDone;
   const uint64_t ms = fields->expires_ms;
-  if (ms >= kExpiryOfDone && DbOf(key) != kOwnDatabase) return true;  // in thousands of years
+  if (ms >= kExpiryOfDone && DbOf(key) != kOwnDatabase)
+    return Burial::kDone;  // in thousands of years
   const bool is_decision = ms >= kExpiryOfDone && deps_.settings.rules.keep_decisions;
-  if (is_decision && IsAwaited(entry->record, ms - kExpiryOfDone, turn)) return true;
+  if (is_decision && IsAwaited(entry->record, ms - kExpiryOfDone, turn)) return Burial::kDone;
   const Version* live = NewestLive(entry->record, turn.time_ms);
   const bool has_fields_due = live != nullptr && CollectionHead::Of(*live).due_ms == ms;
   if (has_fields_due || (ms == kMergeDueMs && IsMergeDue(entry->record))) {
     if (has_fields_due) left_ms_ = std::min(left_ms_, ms);
     if (!has_fields_due) LookForMerges(turn);
     if (has_fields_due || !MayBeEditedElsewhere(entry->record, turn)) to_trim_.push_back(key);
-    return true;
+    return Burial::kDone;
   }
   const bool by_write = ExpiresByWrite(key, turn);
   const bool has_it = std::ranges::count(entry->record.versions, ms, &Version::expires_ms) > 0;
   // The entry may be that of a write in flight, which does not show yet.
   if ((by_write || !has_it) && entry->logged != nullptr) {
     left_ms_ = std::min(left_ms_, ms);
-    return true;
+    return Burial::kDone;
   }
-  if (by_write && has_it && !is_told) return false;
+  if (by_write && has_it && !source.is_told) return Burial::kNeedsWrite;
   const Version* newest = Newest(entry->record);
   const bool ends =
       newest != nullptr && newest->expires_ms != kNever && newest->DeadAt(turn.time_ms);
   // The primary's majority may lack it, and yet a retry may find it here and acknowledge the write.
   // Buried, it would never be told. So it is left to a repair for as long as a retry can come.
-  if (by_write && has_it && ends && turn.time_ms < ms + WriteHistory::kKeptMs) return true;
+  if (by_write && has_it && ends && turn.time_ms < ms + WriteHistory::kKeptMs) return Burial::kDone;
   const uint64_t version = ends ? newest->WrittenAt() : 0;
-  if (!stripe.BuryExpired(*entry, by_write || ms >= kExpiryOfDone ? ms : turn.time_ms)) {
+  const bool leaves_entry = source.deletes_ranges && has_it && ends &&
+                            entry->record.versions.size() == 1 &&
+                            deps_.stripes.expiry_column().MayDeleteUpTo(ms);
+  if (!stripe.BuryExpired(*entry, by_write || ms >= kExpiryOfDone ? ms : turn.time_ms,
+                          leaves_entry ? ms : kNever)) {
     stripe.DropExpiryEntry(expired.key);
   } else if (DbOf(key) != kOwnDatabase) {
     deps_.counters.NoteExpired();
     if (ends && !by_write) TellExpired(key, version, turn);
   }
-  return true;
+  return leaves_entry ? Burial::kEntryLeft : Burial::kDone;
 }
 
 void Sweeper::AskPrimary(const std::string& expiry_key, const Turn& turn) {
@@ -267,7 +290,7 @@ void Sweeper::AskPrimary(const std::string& expiry_key, const Turn& turn) {
   const bool is_primary = turn.view->PrimaryOf(vnode) == kSelf;
   if (!is_primary && ms + kLeftToPrimaryMs > pass_ms_) return;
   const auto hear = [this, expiry_key, is_primary](JobResult&& result, const Turn& then) {
-    if (result.reply == ":0\r\n") Sweep({expiry_key, {}}, {}, true, then);
+    if (result.reply == ":0\r\n") Sweep({expiry_key, {}}, {.is_told = true}, then);
     if (result.reply == ":1\r\n" && is_primary) deps_.counters.NoteExpired();
     OnOneDone(then);
   };

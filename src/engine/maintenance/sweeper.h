@@ -9,9 +9,9 @@
 // while. Without a majority the event is delayed. A key with a live sibling is not deleted: each
 // replica expires the version after the primary has emitted the event.
 //
-// RocksDB skips deleted entries one by one, so each pass resumes where the last one ended. While
-// that is cheap, it starts some seconds earlier, to find entries that arrived late. A full pass,
-// once a minute and after a pause, finds the rest.
+// RocksDB skips deleted entries one by one, so each pass resumes where the last one ended. It goes
+// back some seconds for entries that arrived late. A full pass, once a minute and after a pause,
+// finds the rest. Many adjacent entries are deleted as one range (replica/expiry_column.h).
 //
 // A hash with expired fields, and a key whose siblings are to be merged, have an entry too. The
 // primary then writes the key by `_trim`.
@@ -24,6 +24,8 @@
 #define KINDRED_MAINTENANCE_SWEEPER_H_
 
 #include <cstdint>
+#include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -69,6 +71,18 @@ class Sweeper {
   void OnTick(const Turn& turn);
 
  private:
+  // Where an expiry entry comes from.
+  struct Source {
+    std::optional<uint64_t> as_of = {};  // its value is the record as it was at this sequence
+    bool is_told = false;  // the primary has said that there is nothing to write or to tell of it
+    bool deletes_ranges = false;
+  };
+  enum class Burial : uint8_t {
+    kDone,        // or put off
+    kEntryLeft,   // the key is buried, and the caller deletes its expiry entry
+    kNeedsWrite,  // by the primary
+  };
+
   bool Pauses(const Turn& turn) const;
   void BeginExpired(const Turn& turn);
   void BeginDecisions(const Turn& turn);
@@ -79,11 +93,10 @@ class Sweeper {
   void NextPage(const Turn& turn);
   void OnOneDone(const Turn& turn);
   bool ExpiresByWrite(std::string_view record_key, const Turn& turn);
-  // `expired` has the record as it was when `as_of` was durable, if there is one. `is_told`: the
-  // primary has said that there is nothing to write or to tell of it.
-  void Sweep(const Entry& expired, std::optional<uint64_t> as_of, bool is_told, const Turn& turn);
-  bool BuryHere(const Entry& expired, std::optional<uint64_t> as_of, bool is_told,
-                const Turn& turn);
+  void SweepPage(std::span<const Entry> entries, const Turn& turn);
+  void DeleteEntries(std::span<const Entry> run);
+  Burial Sweep(const Entry& expired, const Source& source, const Turn& turn);
+  Burial BuryHere(const Entry& expired, const Source& source, const Turn& turn);
   void AskPrimary(const std::string& expiry_key, const Turn& turn);
   void TellExpired(std::string_view record_key, uint64_t version, const Turn& turn);
   void CheckDoubted(const Turn& turn);
@@ -93,14 +106,13 @@ class Sweeper {
   PacedWalk pages_;
   bool scanning_ = false;
   bool are_cached_ = false;  // nearly all keys of the last page: the next is read without records
-  uint64_t page_sequence_ = 0;        // was durable when the page was asked for
+  uint64_t page_sequence_ = 0;        // is durable when the page is read
   std::string from_;                  // where the next page begins
   uint64_t until_ms_ = 0;             // what ends by then is buried in this pass
   uint64_t pass_ms_ = 0;              // the cluster's time when the last pass began
   uint64_t next_ms_ = 0;              // when the next one does,
   uint64_t from_start_ms_ = 0;        // and from when on that is one from the start
-  uint64_t look_back_ms_ = 0;         // or one that begins earlier
-  bool looks_back_ = false;           // the page that is read is the first of such a pass
+  uint64_t pass_sequence_ = 0;        // the last batch before the pass began
   uint64_t decisions_ms_ = 0;         // when it is the decisions' turn
   std::vector<Peer> absent_;          // the members that were down at their last turn,
   uint64_t decided_ms_ = 0;           // and how far that has got

@@ -158,11 +158,13 @@ struct Rules {
   Rule sloppy_spans_zones = true;  // one zone of three is no sloppy quorum
   Rule veto_passing_over = true;   // a member that any replica reaches hears of a tombstone
   // `expired` events (maintenance/sweeper.h, channels/event_delivery.h).
-  Rule expire_by_write = true;  // a majority orders an expiry, not each replica's own sweeper
-  Rule tell_unknown = true;     // it is told also if the outcome of that write is unknown,
-  Rule expire_decided = true;   // so no undecided write may be left that gives the key more time
-  Rule resend_events = true;    // until the subscribers' node has answered,
-  Rule drop_repeats = true;     // which delivers each once
+  Rule spare_late_expiries = true;  // no range deletes them (replica/expiry_column.h)
+  Rule sweep_durable = true;        // a sweep reads all entries that are not late
+  Rule expire_by_write = true;      // a majority orders an expiry, not each replica's own sweeper
+  Rule tell_unknown = true;         // it is told also if the outcome of that write is unknown,
+  Rule expire_decided = true;  // so no undecided write may be left that gives the key more time
+  Rule resend_events = true;   // until the subscribers' node has answered,
+  Rule drop_repeats = true;    // which delivers each once
   // Sites (primary/primary_local.cc, tests/sim/sites_test.cc).
   Rule local_base = true;        // a local write first reads a majority of its site
   Rule local_acks = true;        // only the acks of its site count
@@ -246,7 +248,8 @@ struct Settings {
   uint64_t reap_every_ms = 3'600'000;         // how often the reaper looks at all slots
   uint32_t batch_ops_max = 512;               // operations that travel as one write
   uint32_t waiting_ops_max = 10000;           // operations that wait for one key; more go back
-  bool active_expiry = true;                  // the sweeper runs
+  uint32_t expiry_range_min = 64;  // adjacent entries that the sweeper deletes as one range
+  bool active_expiry = true;       // the sweeper runs
   // What a member is taken to speak until a link has told. Nodes in one process need not tell.
   uint8_t unknown_peer_version = kMessageVersion;
   Rules rules;

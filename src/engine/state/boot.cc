@@ -191,7 +191,7 @@ void ForgetAfterDowngrade(Store& store, uint64_t last_life, Batch* batch) {
     return;
   for (const char* key : {"hint-holders", "topology-key-retired"})
     batch->Delete(Column::kMeta, key);
-  batch->DeleteSearchRange(kIndexBuildsKey, kIndexDataEnd);
+  batch->DeleteRange(Column::kSearch, kIndexBuildsKey, kIndexDataEnd);
 }
 
 }  // namespace
@@ -211,7 +211,7 @@ bool ForgetOwnCluster(Store& store, const Identity& identity) {
   if (!identity.lived_before || alone.nodes().size() != 1 || has_keys) return false;
   Batch forget;
   forget.digests.push_back(kForgetDigests);
-  forget.DeleteSearchRange(kIndexBuildsKey, kIndexDataEnd);
+  forget.DeleteRange(Column::kSearch, kIndexBuildsKey, kIndexDataEnd);
   store.Commit(std::move(forget));
   for (const Column column : {Column::kRecords, Column::kExpiry, Column::kHints}) {
     DeleteFrom(store, column, [](std::string_view) { return true; });

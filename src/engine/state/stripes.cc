@@ -27,7 +27,8 @@ Stripes::Stripes(const Settings& settings, Store& store, const Identity& identit
       cache_budget_(settings.cache_bytes, settings.stripes),
       history_(std::clamp(settings.cache_bytes / 8, kHistoryBytesMin, kHistoryBytesMax)) {
   for (uint32_t i = 0; i < size_; ++i) {
-    Stripe& stripe = *stripes_.emplace_back(std::make_unique<Stripe>(store, cache_budget_));
+    Stripe& stripe =
+        *stripes_.emplace_back(std::make_unique<Stripe>(store, cache_budget_, expiry_column_));
     for (uint8_t db = 0; db < Stripe::kDatabases; ++db)
       stripe.RestoreFlushed(db, identity.flushed[db]);
   }

@@ -26,6 +26,7 @@ class Stripes {
   Stripe& operator[](uint32_t index) { return *stripes_[index]; }
   Stripe& OfVnode(uint32_t vnode) { return *stripes_[IndexOf(vnode)]; }
   CacheBudget& cache_budget() { return cache_budget_; }
+  ExpiryColumn& expiry_column() { return expiry_column_; }
   WriteHistory& history() { return history_; }
   IndexBacklog& index_backlog() { return index_backlog_; }
 
@@ -54,6 +55,7 @@ class Stripes {
   const uint32_t loops_;
   Store& store_;
   CacheBudget cache_budget_;
+  ExpiryColumn expiry_column_;
   WriteHistory history_;
   IndexBacklog index_backlog_;
   std::vector<std::unique_ptr<Stripe>> stripes_;

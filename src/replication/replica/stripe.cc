@@ -37,30 +37,6 @@ char FormatFor(const Version& version) {
   return is_of_collection ? kFormatOfCollections : kFormatOfStrings;
 }
 
-// When its versions expire, and the first of their elements.
-absl::InlinedVector<uint64_t, 2> ExpiryTimesOf(const Record& record) {
-  absl::InlinedVector<uint64_t, 2> times;
-  for (const Version& version : record.versions) {
-    if (version.expires_ms != kNever) times.push_back(version.expires_ms);
-    if (!IsCollection(version.kind)) continue;
-    if (const uint64_t due_ms = CollectionHead::Of(version).due_ms; due_ms != kNever)
-      times.push_back(due_ms);
-  }
-  if (IsMergeDue(record)) times.push_back(kMergeDueMs);
-  return times;
-}
-
-// Expiry entries for what `after` brings, none for what only `before` had.
-void ChangeExpiry(std::string_view key, const Record& before, const Record& after, Batch* batch) {
-  const auto had = ExpiryTimesOf(before), has = ExpiryTimesOf(after);
-  for (uint64_t ms : had) {
-    if (std::ranges::count(has, ms) == 0) batch->Delete(Column::kExpiry, ExpiryKey(ms, key));
-  }
-  for (uint64_t ms : has) {
-    if (std::ranges::count(had, ms) == 0) batch->Put(Column::kExpiry, ExpiryKey(ms, key), {});
-  }
-}
-
 bool IsDead(const Record& record) {
   return std::ranges::all_of(record.versions,
                              [](const Version& v) { return v.kind == Kind::kTombstone; });
@@ -122,7 +98,8 @@ Counts::Number NumberOf(const Record& record) {
 
 }  // namespace
 
-Stripe::Stripe(Store& store, CacheBudget& budget) : store_(store), cache_(budget) {}
+Stripe::Stripe(Store& store, CacheBudget& budget, ExpiryColumn& expiry_column)
+    : store_(store), expiry_column_(expiry_column), cache_(budget) {}
 
 CachedRecord* Stripe::Find(std::string_view key) {
   CachedRecord* entry = cache_.Find(key);
@@ -226,9 +203,14 @@ void Stripe::Normalize(CachedRecord& entry) {
   cache_.Resized(entry);
 }
 
-void Stripe::AddTo(Batch* batch, CachedRecord& entry, const Record& after, const Change* delta) {
+void Stripe::AddTo(Batch* batch, CachedRecord& entry, const Record& after, const Change* delta,
+                   uint64_t swept_ms) {
   const std::string_view key = entry.key();
   const Record& before = entry.logged != nullptr ? *entry.logged : entry.record;
+  const auto parts = SplitRecordKey(key);
+  CHECK(parts.has_value());
+  const Counts::Number was = NumberOf(before), is = NumberOf(after);
+  if (was != is) counts_.Fetch(parts->slot, parts->db);
   LogWhole(key, batch);
   if (after.empty() || (is_alone_ && IsDead(after))) {
     batch->Delete(Column::kRecords, key);
@@ -241,16 +223,15 @@ void Stripe::AddTo(Batch* batch, CachedRecord& entry, const Record& after, const
   entry.is_as_stored = true;
   loads_.OnChange(key);
   if (stale_.IsIndexed(key)) MarkStale(entry, after, batch);
-  ChangeExpiry(key, before, after, batch);
-  const auto parts = SplitRecordKey(key);
-  CHECK(parts.has_value());
+  expiry_column_.OnChange(key, before, after, batch, swept_ms);
+
   if (digests_.follows()) ChangeDigest(parts->slot, key, before, after, batch);
   const bool is_own = parts->db == kOwnDatabase;
   if (kept_.follows() && !is_own) {
     kept_.OnChange(key, DbOf(key), KeptBytesOf(key, before), KeptBytesOf(key, after));
   }
   if (!is_alone_ && HoldsTooMuch(after)) to_settle_.emplace_back(key);
-  const Counts::Number was = NumberOf(before), is = NumberOf(after);
+
   NoteCollections(parts->slot, before, after, batch);
   if (was == is || parts->db >= kDatabases) return;
   batch->counts.push_back(CountChangeOf(parts->slot, parts->db, is - was));
@@ -299,11 +280,11 @@ void Stripe::FetchForWrite(uint32_t vnode) const {
   grants_.Fetch(vnode);
 }
 
-void Stripe::Write(CachedRecord& entry, Record next) {
+void Stripe::Write(CachedRecord& entry, Record next, uint64_t swept_ms) {
   if (const uint64_t flushed = flushed_[DbOf(entry.key())])
     next = DropUpTo(std::move(next), flushed);
   Batch batch;
-  AddTo(&batch, entry, next);
+  AddTo(&batch, entry, next, nullptr, swept_ms);
   Shown(entry, std::move(next), store_.Commit(std::move(batch)));
   cache_.Trim(store_.durable(), &entry);
 }
@@ -312,6 +293,7 @@ uint64_t Stripe::WriteAll(std::span<Writing> all) {
   CHECK(!all.empty());
   Store& store = all.front().stripe->store_;
   Batch batch;
+  batch.Reserve(all.size());
   for (Writing& each : all) {
     if (const uint64_t flushed = each.stripe->flushed_[DbOf(each.entry->key())])
       each.next = DropUpTo(std::move(each.next), flushed);
@@ -592,6 +574,8 @@ void Stripe::Settle(std::span<CachedRecord* const> entries, uint32_t vnode, uint
   Batch batch;
   RaiseFence(vnode, fence, &batch);
   std::vector<Record> settled;
+  settled.reserve(entries.size());
+  batch.Reserve(entries.size());
   for (CachedRecord* entry : entries) {
     uint64_t& collected = collected_[Hash64(entry->key()) % collected_.size()];
     for (const Dot& dot : entry->record.context) collected = std::max(collected, dot.time);
@@ -603,10 +587,10 @@ void Stripe::Settle(std::span<CachedRecord* const> entries, uint32_t vnode, uint
   }
 }
 
-bool Stripe::BuryExpired(CachedRecord& entry, uint64_t now_ms) {
+bool Stripe::BuryExpired(CachedRecord& entry, uint64_t now_ms, uint64_t swept_ms) {
   Record next = entry.record;
   if (!kindred::BuryExpired(&next, now_ms)) return false;
-  Write(entry, std::move(next));
+  Write(entry, std::move(next), swept_ms);
   return true;
 }
 
@@ -667,7 +651,7 @@ void Stripe::DropFlushed(uint64_t as_of, std::span<const Entry* const> stored) {
     Record dead;
     ByteReader in(each->value);
     if (!Record::Decode(in, &dead)) continue;
-    ChangeExpiry(each->key, dead, Record(), &batch);
+    expiry_column_.OnChange(each->key, dead, Record(), &batch);
     LogWhole(each->key, &batch);
     batch.Delete(Column::kRecords, each->key);
     ++entry->pins;

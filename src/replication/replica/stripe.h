@@ -24,6 +24,7 @@
 #include "merkle/slot_digests.h"
 #include "message/record_messages.h"
 #include "message/repair_messages.h"
+#include "replica/expiry_column.h"
 #include "replica/grants.h"
 #include "replica/kept_bytes.h"
 #include "replica/loads.h"
@@ -42,8 +43,8 @@ class Stripe {
  public:
   static constexpr size_t kDatabases = kindred::kDatabases;
 
-  // `store` and the cache's budget outlive the stripe.
-  Stripe(Store& store, CacheBudget& budget);
+  // All of them outlive the stripe.
+  Stripe(Store& store, CacheBudget& budget, ExpiryColumn& expiry_column);
 
   std::mutex& mutex() { return mutex_; }
 
@@ -70,8 +71,8 @@ class Stripe {
 
   // A hint: a key of the vnode is about to be written.
   void FetchForWrite(uint32_t vnode) const;
-  // Shows `next` and logs it.
-  void Write(CachedRecord& entry, Record next);
+  // Shows `next` and logs it. `swept_ms`: see ExpiryColumn::OnChange.
+  void Write(CachedRecord& entry, Record next, uint64_t swept_ms = kNever);
   // What one of several keys becomes, which may be of several stripes.
   struct Writing {
     Stripe* stripe = nullptr;
@@ -165,7 +166,7 @@ class Stripe {
   bool TakeHasMergesDue() { return std::exchange(has_merges_due_, false); }
 
   // Turns expired versions into tombstones. True if there were any.
-  bool BuryExpired(CachedRecord& entry, uint64_t now_ms);
+  bool BuryExpired(CachedRecord& entry, uint64_t now_ms, uint64_t swept_ms = kNever);
   // An expiry entry that no version stands behind any more.
   void DropExpiryEntry(std::string_view key);
 
@@ -224,7 +225,8 @@ class Stripe {
   CachedRecord* Lend(std::string_view key, Found found, std::string_view bytes);
   // Adds that the store's record of the entry becomes `after`. `delta`, if any, makes its value
   // of the stored one.
-  void AddTo(Batch* batch, CachedRecord& entry, const Record& after, const Change* delta = nullptr);
+  void AddTo(Batch* batch, CachedRecord& entry, const Record& after, const Change* delta = nullptr,
+             uint64_t swept_ms = kNever);
   void RaiseFormat(char format, Batch* batch);
   void ChangeDigest(uint16_t slot, std::string_view key, const Record& before, const Record& after,
                     Batch* batch);
@@ -242,6 +244,7 @@ class Stripe {
 
   std::mutex mutex_;
   Store& store_;
+  ExpiryColumn& expiry_column_;
   RecordCache cache_;
   CachedRecord uncached_{std::string_view()};  // what FindToRead lends for such a key
   bool was_absent_ = false;  // the key that FindUnlocking has last asked the store for

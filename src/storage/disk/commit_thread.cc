@@ -2,12 +2,14 @@
 
 #include <fmt/format.h>
 
+#include <span>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
 #include "base/check.h"
+#include "base/prefetch.h"
 #include "disk/disk_probe.h"
 #include "disk/reserve.h"
 #include "rocks/ring_memtable.h"
@@ -30,6 +32,9 @@ constexpr int kRetriesWhenStopping = 10;
 constexpr size_t kBatchBytesKept = 16u << 20;
 // So much may be announced and not synced; a sync comes early then.
 constexpr size_t kUnsyncedBytesMax = 64u << 20;
+// After each new range tombstone, RocksDB's next read sorts all those of the memtable again. They
+// take too little memory to cause a flush.
+constexpr size_t kExpiryRangesMax = 256;
 
 rocksdb::Slice BytesSlice(std::string_view bytes) { return {bytes.data(), bytes.size()}; }
 
@@ -46,15 +51,21 @@ bool ChangesMeta(const PendingCommit& commit) {
   return false;
 }
 
+bool IsInAny(std::span<const Batch::Change> ranges, const Batch::Change& change) {
+  return std::ranges::any_of(ranges, [&](const Batch::Change& range) {
+    return range.column == change.column && range.key <= change.key && change.key < range.value;
+  });
+}
+
 // The commit is atomic, so nothing is written that a later change of its key replaces. Walking
 // backwards meets that first.
 std::vector<Batch::Change> LastingChanges(const PendingCommit& commit) {
   std::array<absl::flat_hash_set<std::string_view>, kColumns> replaced;
-  std::vector<Batch::Change> lasting, sorted;
+  std::vector<Batch::Change> lasting, sorted, ranges;
   size_t changes = 0;
   for (const Batch& batch : commit.batches) {
     changes += batch.size();
-    if (!batch.empty()) __builtin_prefetch(batch[0].key.data());  // another core has written it
+    if (!batch.empty()) Prefetch(batch[0].key.data());  // another core has written it
   }
   replaced[static_cast<size_t>(Column::kRecords)].reserve(changes);
   lasting.reserve(changes);
@@ -65,6 +76,11 @@ std::vector<Batch::Change> LastingChanges(const PendingCommit& commit) {
         lasting.push_back(change);
         continue;
       }
+      if (change.what == Batch::What::kDeleteRange) {  // it goes before all sorted changes
+        ranges.push_back(lasting.emplace_back(change));
+        continue;
+      }
+      if (IsInAny(ranges, change)) continue;
       auto& keys = replaced[static_cast<size_t>(change.column)];
       const bool lasts = change.what == Batch::What::kPatch ? !keys.contains(change.key)
                                                             : keys.insert(change.key).second;
@@ -168,6 +184,7 @@ bool CommitThread::CommitOnce() {
   freezes_.WaitUntilNone();  // a snapshot that is taken after this has the commit
   Announce(commit.last_sequence);
   queue_.Done(commit);
+  if (expiry_ranges_ >= kExpiryRangesMax && database_.TryFlush(Column::kExpiry)) expiry_ranges_ = 0;
   if (commit.bytes > kBatchBytesKept) batch_ = rocksdb::WriteBatch();
   return true;
 }
@@ -186,6 +203,8 @@ void CommitThread::BuildBatch(const PendingCommit& commit) {
     if (change.column == Column::kRecords && change.what != Batch::What::kDelete) {
       written_keys_.push_back(StoredKeys::HashOf(change.key));
     }
+    if (change.column == Column::kExpiry && change.what == Batch::What::kDeleteRange)
+      ++expiry_ranges_;
     const rocksdb::Status status = AddTo(&batch_, database_.HandleOf(change.column), change);
     CHECK(status.ok());
   }

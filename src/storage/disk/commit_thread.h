@@ -119,7 +119,8 @@ class CommitThread {
   SummaryLogs logs_;
   std::vector<uint64_t> written_keys_;  // hashes of the records that the batch gives a value
   rocksdb::WriteBatch batch_;
-  std::string format_;  // the highest that it has written
+  std::string format_;        // the highest that it has written
+  size_t expiry_ranges_ = 0;  // deleted since it last had that column flushed
   GatheringBudget gathering_budget_;
   Gathering gathering_;                    // how long the next commit gathers,
   TimePoint gathering_since_{};            // counted from here

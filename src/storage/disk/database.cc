@@ -98,6 +98,21 @@ rocksdb::Status Database::SyncLog() {
   return status;
 }
 
+bool Database::TryFlush(Column column) {
+  uint64_t waiting = 0;
+  if (!failure().ok() ||
+      !open_.db->GetIntProperty(HandleOf(column), rocksdb::DB::Properties::kNumImmutableMemTable,
+                                &waiting) ||
+      waiting > 0)
+    return false;
+  rocksdb::FlushOptions options;
+  options.wait = false;
+  options.allow_write_stall = true;  // or it would wait
+  const rocksdb::Status status = open_.db->Flush(options, HandleOf(column));
+  open_.errors->Note(status);
+  return status.ok();
+}
+
 void Database::OnFailure(std::function<void()> on_failure) {
   std::lock_guard lock(on_failure_mutex_);
   on_failure_ = std::move(on_failure);

@@ -61,6 +61,8 @@ class Database {
 
   rocksdb::Status Write(const rocksdb::WriteOptions& options, rocksdb::WriteBatch* batch);
   rocksdb::Status SyncLog();
+  // Begins a flush, unless the column has one waiting: more would stall the writes.
+  bool TryFlush(Column column);
 
   // The first error since the database was opened, after which it takes no writes; OK: there was
   // none. `on_failure` is called when one comes, on any thread.

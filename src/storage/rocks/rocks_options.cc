@@ -95,6 +95,17 @@ rocksdb::ColumnFamilyOptions MakeRecordsOptions(const RocksSettings& settings,
   return options;
 }
 
+// Its entries are rewritten often, and are mostly hashes and times.
+void TuneForExpiry(rocksdb::ColumnFamilyOptions* options,
+                   const std::shared_ptr<rocksdb::Cache>& cache) {
+  rocksdb::BlockBasedTableOptions table = MakeTableOptions(cache);
+  table.filter_policy = nullptr;  // it is only scanned
+  table.data_block_index_type = rocksdb::BlockBasedTableOptions::kDataBlockBinarySearch;
+  options->table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
+  options->table_properties_collector_factories.push_back(NewCompactOnIndexDeletion());
+  options->bottommost_compression = FastCompression();
+}
+
 void TuneForSearch(rocksdb::ColumnFamilyOptions* options) {
   options->table_properties_collector_factories = {NewCompactOnIndexDeletion()};
   options->max_write_buffer_number = 4;
@@ -192,6 +203,7 @@ std::vector<rocksdb::ColumnFamilyDescriptor> MakeColumnFamilies(
                                                ? MakeRecordsOptions(settings, cache, pace)
                                                : MakeColumnOptions(cache, pace));
   }
+  TuneForExpiry(&families[static_cast<size_t>(Column::kExpiry)].options, cache);
   TuneForSearch(&families[static_cast<size_t>(Column::kSearch)].options);
   // The prepared shares of transactions fill its memtables quickly.
   families[static_cast<size_t>(Column::kMeta)].options.max_write_buffer_number = 4;

@@ -1,8 +1,21 @@
 #include "store/batch.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace kindred {
+
+namespace {
+constexpr size_t kBufferBytesMax = size_t{8} << 10;
+constexpr size_t kSmallChangeBytes = 224;
+}  // namespace
+
+void Batch::Reserve(size_t changes) {
+  if (changes <= 1) return;
+  bytes_.reserve(std::min(changes * kSmallChangeBytes, kBufferBytesMax));
+  entries_.reserve(changes);
+  digests.reserve(changes);
+}
 
 void Batch::Put(Column column, std::string_view key, std::string value) {
   Add(column, What::kPut, key, std::move(value));
@@ -26,8 +39,8 @@ void Batch::Patch(std::string_view key, std::string patch) {
 
 void Batch::Delete(Column column, std::string_view key) { AddKey(column, What::kDelete, key, 0); }
 
-void Batch::DeleteSearchRange(std::string_view from, std::string until) {
-  Add(Column::kSearch, What::kDeleteRange, from, std::move(until));
+void Batch::DeleteRange(Column column, std::string_view from, std::string until) {
+  Add(column, What::kDeleteRange, from, std::move(until));
 }
 
 Batch::Change Batch::operator[](size_t index) const {
@@ -41,7 +54,6 @@ Batch::Change Batch::operator[](size_t index) const {
 
 // A large buffer would be copied each time that it grows.
 bool Batch::KeepsApart(size_t value_bytes) const {
-  constexpr size_t kBufferBytesMax = size_t{8} << 10;
   return value_bytes > 0 && bytes_.size() + value_bytes > kBufferBytesMax;
 }
 

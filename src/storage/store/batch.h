@@ -32,6 +32,8 @@ class Batch {
     std::string_view value;  // empty for a delete; the end of a range
   };
 
+  // Room for so many changes of small records.
+  void Reserve(size_t changes);
   void Put(Column column, std::string_view key, std::string value);
   // `encode` appends the value, which has about `value_bytes`, to the string that it is given.
   using Encode = absl::FunctionRef<void(std::string* out)>;
@@ -39,8 +41,8 @@ class Batch {
   // Of a record; see store/patch.h.
   void Patch(std::string_view key, std::string patch);
   void Delete(Column column, std::string_view key);
-  // Of the column kSearch, up to but without `until`.
-  void DeleteSearchRange(std::string_view from, std::string until);
+  // Of kExpiry or kSearch, up to but without `until`.
+  void DeleteRange(Column column, std::string_view from, std::string until);
 
   // The changes, in the order in which they were made. Counts and digests are none.
   size_t size() const { return entries_.size(); }

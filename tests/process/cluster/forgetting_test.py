@@ -26,6 +26,22 @@ def test_deleted_and_expired_keys_go_from_all_nodes(directory):
             assert client("dbsize") == 0
 
 
+def test_a_flood_of_short_lived_keys_expires_whole_through_a_crash(directory):
+    cluster = Cluster(directory, 3, ("--threads", 2)).start()
+    with cluster[0].client() as client:
+        for turn in range(10):
+            sets = [("set", f"{turn}:{n}", "v", "px", 1 + n % 200) for n in range(KEYS)]
+            assert client.pipeline([*sets, ("set", turn, "v", "ex", 3600)]) == ["OK"] * (KEYS + 1)
+            if turn == 4:
+                cluster[2].kill()
+            if turn == 6:
+                cluster[2].start()
+        cluster.wait_ready()
+        # Each primary counts a key until its sweeper has found it.
+        wait_until(lambda: client("dbsize") == 10, 90.0, "only the lasting keys are counted")
+        assert client("exists", *range(10)) == 10
+
+
 def test_what_was_deleted_while_a_node_was_away_stays_deleted_and_goes_when_it_is_back(directory):
     cluster = Cluster(directory).start()
     away, other = cluster[0], cluster[1]

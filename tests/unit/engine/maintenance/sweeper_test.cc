@@ -4,6 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "loop/read_page.h"
+#include "request/locate.h"
 #include "store/keys.h"
 #include "tests/fixtures/node_fixture.h"
 #include "topology/planner.h"
@@ -28,6 +30,18 @@ class SweeperTest : public NodeFixture {
     for (size_t i = 0; i < count; ++i) {
       Run({"set", "k" + std::to_string(i), "v", "px", "50"});
     }
+  }
+
+  // As a repair would bring it.
+  void StoreExpired(uint64_t expires_ms) {
+    std::string key;
+    Stripe& stripe = shared_->stripes().OfVnode(
+        LocateKey(shared_->cluster().view()->topology(), "late", 0, &key));
+    Version version;
+    version.dot = {7, 7};
+    version.kind = Kind::kString;
+    version.expires_ms = expires_ms;
+    stripe.Write(*stripe.Find(key), Put({}, {}, version));
   }
 
   size_t ExpiryEntries() {
@@ -61,7 +75,31 @@ TEST_F(SweeperTest, OfWhatHasExpiredNothingIsLeftWhereNobodyElseHoldsIt) {
 TEST_F(SweeperTest, APassPassesOverWhatWasSweptBefore) {
   Start(1);
   EXPECT_EQ(Tick(1000), std::vector<std::string>{""});
-  EXPECT_EQ(Tick(1000), std::vector<std::string>{ExpiryKey(kStartMs + 1000 - 10'000, {})});
+  EXPECT_EQ(Tick(1000), std::vector<std::string>{ExpiryKey(kStartMs + 1000, {})});
+}
+
+TEST_F(SweeperTest, TheNextPassGoesBackForALateEntry) {
+  Start(1);
+  Tick(9000);
+  StoreExpired(kStartMs + 5);
+  EXPECT_EQ(Tick(100).front(), ExpiryKey(kStartMs + 5, {}));
+  EXPECT_EQ(ExpiryEntries(), 0u);
+}
+
+TEST_F(SweeperTest, NoRangeCoversAnEntryThatCameAfterThePageWasRead) {
+  Start(1);
+  Tick(1000);
+  SetExpiring(100);
+  Run({"set", "last", "v", "px", "70"});
+  const uint64_t between_ms = now_ms_ + 60;
+  node_->OnTick(now_ms_ += 1000);
+  store_.Sync();
+  const Outbox::Scan scan = std::exchange(node_->outbox().scans, {}).at(0);
+  Page page = ReadPage(store_, scan);
+  ASSERT_EQ(page.size(), 101u);
+  StoreExpired(between_ms);
+  node_->OnScanned(scan.ticket, std::move(page), now_ms_);
+  EXPECT_EQ(ExpiryEntries(), 1u);
 }
 
 TEST_F(SweeperTest, WhatComesInLateIsSweptWithinAMinute) {

@@ -38,7 +38,8 @@ class BaseRecordsTest : public testing::Test {
 
   MemoryStore store_;
   CacheBudget budget_{1 << 20, 1};
-  Stripe stripe_{store_, budget_};
+  ExpiryColumn expiry_;
+  Stripe stripe_{store_, budget_, expiry_};
   CachedRecord entry_{std::string(kRecordKeyPrefixBytes, '\0') + "k"};
   BaseRecords base_{stripe_, {{&entry_}}};
 };

@@ -164,7 +164,8 @@ TEST_F(BootTest, AFlushEndsTheDigests) {
 TEST_F(BootTest, GrantsAndFlushesAreRemembered) {
   Started();
   CacheBudget budget(1 << 20, 1);
-  Stripe stripe(store_, budget);
+  ExpiryColumn expiry;
+  Stripe stripe(store_, budget, expiry);
   stripe.OnPrepare(5, 77, TimeOfMs(kBootMs + 100), TimeOfMs(kBootMs + 200));
   store_.Commit(FlushedBatch(3, TimeOfMs(kBootMs + 300)));
   store_.Sync();

@@ -85,7 +85,8 @@ class StripeFixture : public testing::Test {
   std::deque<Record> logged_;
   MemoryStore store_;
   CacheBudget budget_{1 << 20, 1};
-  Stripe stripe_{store_, budget_};
+  ExpiryColumn expiry_;
+  Stripe stripe_{store_, budget_, expiry_};
 };
 
 }  // namespace kindred

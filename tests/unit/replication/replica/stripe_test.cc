@@ -35,7 +35,7 @@ TEST_F(StripeTest, WhatTheDiskHoldsIsFoundAgain) {
   const Record record = RecordOf(StringAt({kMe, 1}, "v"));
   stripe_.Write(Entry(key), record);
   store_.Sync();
-  Stripe later(store_, budget_);
+  Stripe later(store_, budget_, expiry_);
   ASSERT_NE(later.Find(key), nullptr);
   EXPECT_EQ(later.Find(key)->record, record);
 }
@@ -45,7 +45,7 @@ TEST_F(StripeTest, ARecordThatNeedsTheDiskHasToBeLoaded) {
   const Record record = RecordOf(StringAt({kMe, 1}, "v"));
   stripe_.Write(Entry(key), record);
   store_.Sync();
-  Stripe later(store_, budget_);
+  Stripe later(store_, budget_, expiry_);
   store_.set_not_in_memory_chance(1);
   ASSERT_EQ(later.Find(key), nullptr);
   std::string bytes;
@@ -184,7 +184,7 @@ TEST_F(StripeTest, WhatWasReadOfTheStoreCountsIfItCannotHaveChangedSince) {
   store_.Sync();
   ASSERT_EQ(store_.Load(Column::kRecords, key, &old), Found::kFound);
   const uint64_t sequence = store_.durable();
-  Stripe later(store_, budget_);
+  Stripe later(store_, budget_, expiry_);
   ASSERT_NE(later.FindAsOf(sequence, key, old), nullptr);
   EXPECT_EQ(Values(later.FindAsOf(sequence, key, old)->record), Strings{"old"});
   later.Write(*later.Find(key), RecordOf(StringAt({kMe, 2}, "new")));
@@ -195,7 +195,7 @@ TEST_F(StripeTest, WhatWasReadOfTheStoreDoesNotCountIfALaterWriteMayBeForgotten)
   const std::string key = Key("k");
   const uint64_t sequence = store_.durable();
   CacheBudget none(0, 1);
-  Stripe later(store_, none);
+  Stripe later(store_, none, expiry_);
   later.Write(*later.Find(key), RecordOf(StringAt({kMe, 1}, "new")));
   store_.Sync();
   for (int i = 0; i < 2; ++i) later.TrimCache();
@@ -239,7 +239,7 @@ TEST_F(StripeTest, AFlushedRecordThatComesFromTheDiskIsDeadToo) {
   const std::string key = Key("k");
   stripe_.Write(Entry(key), RecordOf(StringAt({kMe, 10}, "v")));
   store_.Sync();
-  Stripe later(store_, budget_);
+  Stripe later(store_, budget_, expiry_);
   later.RestoreFlushed(0, 10);
   ASSERT_NE(later.Find(key), nullptr);
   EXPECT_TRUE(later.Find(key)->record.empty());
@@ -439,7 +439,7 @@ class StripePartsTest : public StripeGroupsTest {
     Guarded stored;
     EXPECT_TRUE(DecodeGroup(Logged(), &stored));
     CacheBudget budget(1 << 20, 1);
-    Stripe later(store_, budget);
+    Stripe later(store_, budget, expiry_);
     later.RestoreStoredGroup(stored);
     return later.undecided().All().at(0)->items.at(0).change;
   }
@@ -605,7 +605,7 @@ TEST_F(StripeTest, AFullCacheAdmitsAKeyAtItsSecondRead) {
   stripe_.Write(Entry(Key("k")), RecordOf(StringAt({kMe, 1}, "v")));
   store_.Sync();
   CacheBudget full(0, 1);
-  Stripe later(store_, full);
+  Stripe later(store_, full, expiry_);
   for (const size_t cached : {0u, 1u}) {
     EXPECT_EQ(Values(later.FindToRead(Key("k"))->record), Strings{"v"});
     EXPECT_TRUE(later.FindToRead(Key("absent"))->record.empty());
@@ -618,7 +618,7 @@ TEST_F(StripeTest, ARecordThatIsNotAdmittedHeedsFlushesAndInheritsNothing) {
   stripe_.Write(Entry(Key("new")), RecordOf(StringAt({kMe, 3}, "v")));
   store_.Sync();
   CacheBudget full(0, 1);
-  Stripe later(store_, full);
+  Stripe later(store_, full, expiry_);
   later.RestoreFlushed(0, 2);
   CachedRecord& old = *later.FindToRead(Key("old"));
   EXPECT_TRUE(old.record.empty());
@@ -640,7 +640,7 @@ struct OvertakenStore : MemoryStore {
 TEST_F(StripeTest, ALookupWithoutTheLockSeesAWriteThatOvertookIt) {
   for (const bool is_evicted : {false, true}) {
     OvertakenStore store;
-    Stripe stripe(store, budget_);
+    Stripe stripe(store, budget_, expiry_);
     store.meanwhile = [&] {
       std::lock_guard other(stripe.mutex());
       stripe.Write(*stripe.Find(Key("k")), RecordOf(StringAt({kMe, 1}, "new")));

@@ -4,11 +4,13 @@
 
 #include <atomic>
 #include <mutex>
+#include <set>
 #include <string>
 #include <thread>
 #include <vector>
 
 #include "base/edits.h"
+#include "base/random.h"
 #include "store/keys.h"
 #include "store/patch.h"
 #include "tests/fixtures/store_fixture.h"
@@ -46,10 +48,43 @@ std::string KeysIn(ColumnSnapshot& snapshot, std::string_view from, std::string_
   return keys;
 }
 
+TEST_F(RocksStoreTest, RangesOfExpiryEntriesAgreeWithASetThroughFlushesAndRestarts) {
+  Random random(1);
+  std::set<std::string> expected;
+  for (int commit = 1; commit <= 200; ++commit) {
+    Batch batch;
+    for (int change = 0; change < 100; ++change) {
+      const uint64_t ms = random.Below(300);
+      const std::string key = ExpiryKey(ms, {}), until = ExpiryKey(ms + 1 + random.Below(20), {});
+      if (random.Chance(0.1)) {
+        batch.DeleteRange(Column::kExpiry, key, until);
+        expected.erase(expected.lower_bound(key), expected.lower_bound(until));
+      } else {
+        batch.Put(Column::kExpiry, *expected.insert(key).first, {});
+      }
+    }
+    CommitNow(*store_, std::move(batch));
+    if (commit % 90 == 0) Reopen();
+    std::set<std::string> found;
+    for (const Entry& entry : store_->Scan({Column::kExpiry, {}, {}, SIZE_MAX}))
+      found.insert(entry.key);
+    ASSERT_EQ(found, expected) << "commit " << commit;
+  }
+}
+
+TEST_F(RocksStoreTest, ManyRangesDoNotStayInTheMemtable) {
+  Batch ranges;
+  for (uint64_t ms = 0; ms < 1000; ++ms)
+    ranges.DeleteRange(Column::kExpiry, ExpiryKey(ms, {}), ExpiryKey(ms + 1, {}));
+  CommitNow(*store_, std::move(ranges));
+  CommitNow(*store_, PutBatch("a", "1"));
+  EXPECT_LT(std::stoi(store_->Property("rocksdb.num-entries-active-mem-table")), 10);
+}
+
 TEST_F(RocksStoreTest, AColumnIsReadAtOneMomentWithinEachScansBounds) {
   Batch puts, deletion;
   for (const char* key : {"a", "b", "c", "d"}) puts.Put(Column::kSearch, key, "v");
-  deletion.DeleteSearchRange("b", "d");
+  deletion.DeleteRange(Column::kSearch, "b", "d");
   CommitNow(*store_, std::move(puts));
   Reopen();
   store_->ReadColumn(Column::kSearch, [&](ColumnSnapshot& snapshot) {
