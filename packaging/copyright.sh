@@ -9,10 +9,9 @@ cat << 'END'
 Format: https://www.debian.org/doc/packaging-manuals/copyright-format/1.0/
 Upstream-Name: Kindred
 Comment: This file covers only the third-party code that is compiled into the
- program: Chart.js, CLI11, hnswlib, nlohmann-json, RocksDB and xxHash.
- Chart.js includes @kurkle/color,
- Copyright 2022 Jukka Kurkela, under the same licence. Each path below begins
- with the name of the Debian package that the code comes from.
+ program: Chart.js, CLI11, hnswlib, nlohmann-json, RocksDB and xxHash. Chart.js
+ includes @kurkle/color, Copyright 2022 Jukka Kurkela, under the same licence. Each
+ path below begins with the name of the Debian package that the code comes from.
 END
 
 for package in libjs-chart.js libcli11-dev libhnswlib-dev nlohmann-json3-dev librocksdb-dev libxxhash-dev; do
