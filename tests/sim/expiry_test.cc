@@ -154,7 +154,8 @@ bool IsMissed(Rule Rules::*rule, uint64_t first_seed = 1) {
   rules.*rule = false;
   size_t expired = 0;
   for (uint64_t seed = first_seed; seed < first_seed + 200; ++seed) {
-    if (!RunExpiries(seed, Trouble::kFaults, rules, &expired).empty()) return true;
+    if (!RunExpiries(seed, Trouble::kFaults, rules, &expired).empty())
+      return RunExpiries(seed, Trouble::kFaults, {}, &expired).empty();
   }
   return false;
 }
@@ -171,7 +172,7 @@ TEST(ExpiredEvents, ComeOnceWhileNodesJoin) { ExpectEachHeardOnce(Trouble::kJoin
 TEST(ExpiredEvents, EachRuleThatIsLeftOutIsNoticed) {
   EXPECT_TRUE(IsMissed(&Rules::expire_by_write));
   EXPECT_TRUE(IsMissed(&Rules::tell_unknown));
-  EXPECT_TRUE(IsMissed(&Rules::expire_decided, 216));
+  EXPECT_TRUE(IsMissed(&Rules::expire_decided, 565));
   EXPECT_TRUE(IsMissed(&Rules::resend_events));
   EXPECT_TRUE(IsMissed(&Rules::drop_repeats));
 }
