@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "request/locate.h"
+#include "tests/sim/operator.h"
 #include "tests/sim/world.h"
 
 namespace kindred {
@@ -47,6 +48,26 @@ TEST(Reaping, SparesATreeThatAMajorityNames) { EXPECT_TRUE(SurvivesAPrimaryWitho
 
 TEST(Reaping, ByTheOwnCopyAloneDestroysIt) {
   EXPECT_FALSE(SurvivesAPrimaryWithoutItsRoot({.confirm_owners = false}));
+}
+
+// A flush reaches the nodes only after a later write, which has kept most pages of the list.
+std::string ListAfterALateFlush(const Rules& rules) {
+  Operator op(1, Operator::Servers(3, rules));
+  std::vector<std::string> push = {"rpush", "list"};
+  push.resize(502, std::string(60, 'x'));
+  EXPECT_EQ(op.Ask(0, push), ":500\r\n");
+  op.Wait(1);
+  const uint64_t time = op.world().node(0).shared().clock().last();
+  op.Wait(1);
+  EXPECT_EQ(op.Ask(0, {"rpush", "list", "later"}), ":501\r\n");
+  for (size_t node = 0; node < 3; ++node)
+    op.world().node(node).shared().flushes().Flush(/*dbs=*/1, time, MsOfTime(time));
+  return op.Ask(0, {"llen", "list"});
+}
+
+TEST(Reaping, AFlushOfSomePagesEndsTheWholeCollection) {
+  EXPECT_EQ(ListAfterALateFlush({}), ":0\r\n");
+  EXPECT_EQ(ListAfterALateFlush({.flush_trees = false}), ":501\r\n");
 }
 
 }  // namespace

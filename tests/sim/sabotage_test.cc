@@ -82,7 +82,7 @@ INSTANTIATE_TEST_SUITE_P(
         Variant{"AckNoPending", true, 2000}, Variant{"NackNoPending", true, 2000},
         Variant{"KeepRequestId", true, 4000}, Variant{"RestoreDeltas", false, 2000},
         Variant{"CheckPages", false, 2000}, Variant{"RootWithPages", false, 2000},
-        Variant{"VoidMissedPages", false, 2000}, Variant{"FlushTrees", true, 2000},
+        Variant{"VoidMissedPages", false, 2000}, Variant{"FlushTrees", false, 2000},
         Variant{"HeedAnchors", false, 2000}, Variant{"WatchSources", false, 2000},
         Variant{"PruneSources", false, 2000}, Variant{"MergeEdits", false, 2000},
         Variant{"LocalBase", false, 500}, Variant{"LocalReads", false, 500},
