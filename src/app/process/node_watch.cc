@@ -27,11 +27,17 @@ constexpr std::chrono::seconds kTidyUpEvery(5);
 // By then a node that has met damage in the same moment has said so.
 constexpr std::chrono::seconds kSucceedAfter(2);
 
+void ReportWallClock(ClusterState& cluster) {
+  const auto offset_ms = static_cast<uint64_t>(WallClockOffsetMs());
+  const uint64_t now_ms = SteadyTimeMs();
+  cluster.OnWallClock(now_ms + offset_ms, now_ms);
+}
+
 }  // namespace
 
 NodeWatch::NodeWatch(Shared& shared, RocksStore& store, uint64_t boot_sequence)
     : shared_(shared), store_(store), boot_sequence_(boot_sequence) {
-  shared_.cluster().OnWallClock(WallClockMs(), SteadyTimeMs());
+  ReportWallClock(shared_.cluster());
   shared_.disk().set_failed(disk_failed());
   shared_.disk().set_full(store_.RoomBytes() == 0);
 }
@@ -206,7 +212,7 @@ void NodeWatch::LookAtSpace() {
 }
 
 void NodeWatch::LookAtClock() {
-  shared_.cluster().OnWallClock(WallClockMs(), SteadyTimeMs());
+  ReportWallClock(shared_.cluster());
   const ClusterTime::OwnClock clock = shared_.time().own_clock();
   if (clock.state == std::exchange(clock_state_, clock.state)) return;
   switch (clock.state) {

@@ -4,7 +4,7 @@
 // The machine's clocks. What is to happen after a while, and heartbeats, go by the steady ones,
 // which nobody can set; the wall clock may jump, and is what people and clients are told.
 //
-// Threads: any. A loop reads them once a turn.
+// Threads: any.
 
 #include <cstdint>
 
@@ -19,6 +19,12 @@ uint64_t SteadyClockUs();
 
 // The same, but it was the wall clock's time when this process first asked. The core's now_ms.
 uint64_t SteadyTimeMs();
+// What that was when SteadyClockUs returned `steady_us`.
+uint64_t SteadyTimeMsAt(uint64_t steady_us);
+
+// How far the wall clock is ahead of SteadyTimeMs: exactly 0 until it is set. Subtracting one
+// reading from the other would also count the time between them.
+int64_t WallClockOffsetMs();
 
 }  // namespace kindred
 

@@ -41,7 +41,7 @@ NodeDigest Gossiper::OwnDigest(const Turn& turn) const {
   }
   if (const auto floor =
           OldestFloor(deps_.floors, deps_.stripes, view)) {  // which goes by the steady clock
-    own.oldest_floor_ms = turn.time_ms - std::min(turn.now_ms - floor->at_ms, turn.time_ms);
+    own.oldest_floor_ms = turn.time_ms - std::min(turn.arrived_ms - floor->at_ms, turn.time_ms);
   }
   return own;
 }

@@ -28,7 +28,7 @@ AnyHeartbeat Members::HeartbeatOf(uint64_t id, uint64_t asked_ms, const Turn& tu
           deps_.flushes.flushed(),
           deps_.roster.told(),
           turn.view->addresses(),
-          deps_.time.TellClocks(asked_ms, turn.now_ms),
+          deps_.time.TellClocks(asked_ms, turn.arrived_ms),
           turn.view->refuses_writes(kSelf),
           deps_.decisions.own_parts_from_ms()};
 }
@@ -78,7 +78,7 @@ void Members::OnMessage(Peer from, LinkId link, Heartbeat message, const Turn& t
 // it.
 void Members::OnMessage(Peer from, LinkId, HeartbeatSeen message, const Turn& turn) {
   if (message.roster.has_value() && turn.view->IsMember(from)) deps_.roster.Note(*message.roster);
-  deps_.cluster.OnClocks(from, message.clocks, message.clock, turn.now_ms);
+  deps_.cluster.OnClocks(from, message.clocks, message.clock, turn.arrived_ms);
   Learn(from, message, turn);
 }
 

@@ -47,8 +47,15 @@ void Node::OnSecond(uint64_t now_ms) {
 }
 
 Turn Node::TurnAt(uint64_t now_ms) {
-  return {now_ms,     TimeMs(shared_.clock(), now_ms), steady_us_, &view(), &outbox_, loop_,
-          timeout_ms_};
+  const uint64_t arrived_ms = std::max(now_ms, arrived_ms_);
+  return {.now_ms = now_ms,
+          .arrived_ms = arrived_ms,
+          .time_ms = TimeMs(shared_.clock(), arrived_ms),
+          .steady_us = steady_us_,
+          .view = &view(),
+          .out = &outbox_,
+          .loop = loop_,
+          .timeout_ms = timeout_ms_};
 }
 
 Submitted Node::Submit(Request request, std::string* reply, uint64_t now_ms) {

@@ -93,6 +93,8 @@ class Node {
 
   // What comes from now on has arrived before this, on a steady clock, in microseconds.
   void SetSteady(uint64_t steady_us) { steady_us_ = steady_us; }
+  // For Turn::arrived_ms. A driver whose turns take no time need not call it.
+  void SetArrival(uint64_t arrived_ms) { arrived_ms_ = arrived_ms; }
 
   void SetRequestTimeout(uint64_t ms) { timeout_ms_ = ms; }
 
@@ -249,6 +251,7 @@ class Node {
   NextTick retry_delayed_{waits_, [this](const Turn& turn) { RetryDelayed(turn); }};
   DatabaseMap databases_;  // as of the last tick
   uint64_t steady_us_ = 0;
+  uint64_t arrived_ms_ = 0;
   uint64_t timeout_ms_ = shared_.settings().request_timeout_ms;
   bool has_clients_ = false;
   std::vector<DelayedPrepare> delayed_prepares_;  // at most kDelayedPreparesMax

@@ -13,8 +13,9 @@
 namespace kindred {
 
 struct Turn {
-  uint64_t now_ms = 0;   // steady, for deadlines
-  uint64_t time_ms = 0;  // the cluster's, by which keys expire
+  uint64_t now_ms = 0;      // steady, for deadlines: when the loop's turn began
+  uint64_t arrived_ms = 0;  // the same clock, read after the input has arrived
+  uint64_t time_ms = 0;     // the cluster's at `arrived_ms`, by which keys expire
   // A clock of this process that cannot be set; read after what is being handled has arrived.
   uint64_t steady_us = 0;
   const ClusterView* view = nullptr;

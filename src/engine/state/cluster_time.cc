@@ -39,7 +39,9 @@ void ClusterTime::OnClocks(Peer from, const Clocks& told, uint64_t named, size_t
 }
 
 void ClusterTime::TakeTimeLocked(size_t members) {
-  if (members <= 1 || cluster_clock_.has_compared()) clock_.SetTime(cluster_clock_.ahead_ms());
+  if (members <= 1 || cluster_clock_.has_compared()) {
+    clock_.SetTime(cluster_clock_.ahead_ms(), cluster_clock_.not_before_ms());
+  }
   set_back_ms_.store(cluster_clock_.set_back_ms(), std::memory_order_relaxed);
 }
 

@@ -12,6 +12,7 @@
 #ifndef KINDRED_STATE_DOT_CLOCK_H_
 #define KINDRED_STATE_DOT_CLOCK_H_
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <deque>
@@ -37,11 +38,13 @@ class DotClock {
 
   // The cluster's time.
   uint64_t TimeMs(uint64_t now_ms) const {
-    return now_ms + ahead_ms_.load(std::memory_order_relaxed);
+    const uint64_t time_ms = now_ms + ahead_ms_.load(std::memory_order_acquire);
+    return std::max(time_ms, not_before_ms_.load(std::memory_order_relaxed));
   }
   bool knows_time() const { return knows_time_.load(std::memory_order_relaxed); }
-  void SetTime(int64_t ahead_ms) {
-    ahead_ms_.store(static_cast<uint64_t>(ahead_ms), std::memory_order_relaxed);
+  void SetTime(int64_t ahead_ms, uint64_t not_before_ms = 0) {
+    not_before_ms_.store(not_before_ms, std::memory_order_relaxed);
+    ahead_ms_.store(static_cast<uint64_t>(ahead_ms), std::memory_order_release);
     knows_time_.store(true, std::memory_order_relaxed);
   }
 
@@ -107,6 +110,7 @@ class DotClock {
 
   const uint64_t actor_;
   std::atomic<uint64_t> ahead_ms_{0};  // of now_ms, which it may be behind: then it wraps around
+  std::atomic<uint64_t> not_before_ms_{0};
   std::atomic<bool> knows_time_;
   std::atomic<bool> guarded_sent_{false};
   std::atomic<uint64_t> last_{0};  // of clock_, to be read without the lock

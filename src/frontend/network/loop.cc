@@ -115,9 +115,16 @@ uint64_t Loop::now_ms() {
 
 // --- inputs
 
+void Loop::OnArrival() {
+  const uint64_t steady_us = SteadyClockUs();
+  node_.SetSteady(steady_us);
+  node_.SetArrival(SteadyTimeMsAt(steady_us));
+}
+
 void Loop::OnWake() {
+  auto events = inbox_.Take();
   OnArrival();
-  for (LoopEvent& event : inbox_.Take()) OnEvent(std::move(event));
+  for (LoopEvent& event : events) OnEvent(std::move(event));
 }
 
 void Loop::OnEvent(LoopEvent event) {

@@ -138,7 +138,7 @@ class Loop final : public LoopHost {
   std::unique_ptr<TlsSession> NewTlsToPeer() const override;
   void TellTlsTrouble(const std::string& address, const std::string& why) override;
   void TellHttp(const std::string& address) override;
-  void OnArrival() override { node_.SetSteady(SteadyClockUs()); }
+  void OnArrival() override;
   void OnMessage(Peer from, LinkId link, Message&& message, bool routine) override;
   void DrainOutbox() override;
   void OnLinkUp(Peer peer, const DialedLink::Target& target) override;

@@ -59,28 +59,32 @@ void ClusterClock::OnAnswer(Peer from, const Clocks& told, uint64_t named_ms, ui
   if (told.asked_ms > now_ms || now_ms - told.asked_ms > kRoundTripMaxMs) return;
   if (told.wall_ms > kLatestMs || told.time_ms > kLatestMs) return;
   // It was told halfway, give or take that half.
-  const uint64_t half_ms = (now_ms - told.asked_ms) / 2;
   Reading fresh;
-  fresh.wall_ms = Distance(told.wall_ms, now_ms - half_ms);
-  fresh.has_compared = told.time_ms != 0;
-  if (fresh.has_compared) fresh.time_ms = Distance(told.time_ms, now_ms - half_ms);
-  fresh.error_ms = static_cast<int64_t>(half_ms);
+  fresh.round_trip_ms = Distance(now_ms, told.asked_ms);
+  fresh.wall_ms = Distance(told.wall_ms, now_ms) + fresh.error_ms();
   fresh.at_ms = now_ms;
   if (peers_.empty()) met_ms_ = now_ms;
   Reading& known = peers_.try_emplace(from, fresh).first->second;
   if (IsBetter(fresh, known)) known = fresh;
   // How far it takes the time to be from its wall clock is exact, however long the answer took.
-  known.has_compared = fresh.has_compared;
-  known.time_ms = fresh.has_compared ? known.wall_ms + fresh.time_ms - fresh.wall_ms : 0;
+  known.has_compared = told.time_ms != 0;
+  known.lead_ms = Distance(told.time_ms, told.wall_ms);
   known.named_ms = std::min(named_ms, kLatestMs);
   Update(now_ms);
 }
 
 // A reading that contradicts what is known shows that a clock was set.
 bool ClusterClock::IsBetter(const Reading& fresh, const Reading& known) {
-  const int64_t tolerance_ms = fresh.error_ms + known.error_ms + kRoundingMs;
-  return fresh.error_ms <= known.error_ms || fresh.at_ms > known.at_ms + kBestForMs ||
+  const int64_t tolerance_ms = fresh.error_ms() + known.error_ms() + kRoundingMs;
+  return fresh.error_ms() <= known.error_ms() || fresh.at_ms > known.at_ms + kBestForMs ||
          std::abs(fresh.wall_ms - known.wall_ms) > tolerance_ms;
+}
+
+int64_t ClusterClock::WallOf(const Reading& reading) const {
+  const int64_t earliest_ms = reading.wall_ms - reading.error_ms();
+  const bool may_be_equal =
+      wall_ms_ >= earliest_ms && wall_ms_ <= earliest_ms + reading.round_trip_ms;
+  return may_be_equal ? wall_ms_ : reading.wall_ms;
 }
 
 Clocks ClusterClock::Tell(uint64_t asked_ms, uint64_t now_ms) const {
@@ -95,7 +99,7 @@ Clocks ClusterClock::Tell(uint64_t asked_ms, uint64_t now_ms) const {
 std::vector<int64_t> ClusterClock::Walls(uint64_t now_ms) const {
   std::vector<int64_t> walls = {wall_ms_};
   for (const auto& [peer, reading] : peers_) {
-    if (now_ms < reading.at_ms + kKnownForMs) walls.push_back(reading.wall_ms);
+    if (now_ms < reading.at_ms + kKnownForMs) walls.push_back(WallOf(reading));
   }
   return walls;
 }
@@ -108,7 +112,7 @@ std::vector<int64_t> ClusterClock::Times(uint64_t now_ms) const {
   if (has_compared_ || is_alone) times.push_back(time_ms_);
   for (const auto& [peer, reading] : peers_) {
     const bool is_known = now_ms < reading.at_ms + kKnownForMs;
-    if (reading.has_compared && is_known) times.push_back(reading.time_ms);
+    if (reading.has_compared && is_known) times.push_back(WallOf(reading) + reading.lead_ms);
   }
   return times;
 }
@@ -157,9 +161,11 @@ void ClusterClock::Update(uint64_t now_ms) {
   // What this node alone has taken for the time was wrong from the start.
   const bool may_go_back = updated_ms_ == 0 || is_meeting() || AreBehind(times, time_ms_);
   if (next_ms >= time_ms_ || may_go_back) {
+    if (next_ms < time_ms_) not_before_ms_ = 0;
     time_ms_ = next_ms;
   } else {
-    // By running at half speed until it is there.
+    // By standing still for half of the time until it is there.
+    not_before_ms_ = std::max(not_before_ms_, now_ms + static_cast<uint64_t>(time_ms_));
     const auto passed_ms = static_cast<int64_t>(now_ms - std::min(updated_ms_, now_ms));
     time_ms_ = std::max(next_ms, time_ms_ - passed_ms / 2);
     if (passed_ms < 2) now_ms = updated_ms_;
@@ -173,7 +179,7 @@ int64_t ClusterClock::OffMs(Peer peer) const {
   if (!has_compared_) return 0;
   if (peer == kSelf) return wall_ms_ - middle_ms_;
   const auto found = peers_.find(peer);
-  return found == peers_.end() ? 0 : found->second.wall_ms - middle_ms_;
+  return found == peers_.end() ? 0 : WallOf(found->second) - middle_ms_;
 }
 
 ClusterClock::State ClusterClock::StateOf(Peer peer) const {

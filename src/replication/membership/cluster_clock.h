@@ -8,6 +8,9 @@
 // breaks the tie, and without one the earlier clock wins. A starting node that has met only other
 // starting nodes waits briefly for the rest, which may know the time.
 //
+// A heartbeat measures a peer's clock only to within its round trip, and NTP usually does better.
+// So a peer's clock counts as equal to the local one unless the measurement rules that out.
+//
 // A member's clock is *off* if it is too far from the median. A member *waits* if its stored times
 // are so far ahead that others would refuse its dots. In both cases it is treated as suspect, by
 // itself too. A new cluster starts at a time for which no member has to wait. If the stored times
@@ -55,6 +58,8 @@ class ClusterClock {
   int64_t ahead_ms() const { return time_ms_; }
   // and of the wall clocks: 0 unless they were set back.
   uint64_t set_back_ms() const { return set_back_ms_; }
+  // When ahead_ms() falls, the time stands still at this value until it has caught up.
+  uint64_t not_before_ms() const { return not_before_ms_; }
   // Whether this node has compared its clock with another's since it has started.
   bool has_compared() const { return has_compared_; }
   // Not yet, but in a moment.
@@ -65,16 +70,18 @@ class ClusterClock {
   State StateOf(Peer peer) const;
 
  private:
-  // Distances from now_ms, but for `named_ms` and `at_ms`.
   struct Reading {
-    int64_t wall_ms = 0;
-    int64_t time_ms = 0;        // what the node takes the cluster's time for,
+    int64_t wall_ms = 0;  // its distance from now_ms, if both ways took equally long
+    int64_t round_trip_ms = 0;
+    int64_t lead_ms = 0;        // how far the node takes the cluster's time to be ahead of that,
     bool has_compared = false;  // if it knows
-    int64_t error_ms = 0;       // both may be wrong by this
     uint64_t named_ms = 0;
     uint64_t at_ms = 0;
+
+    int64_t error_ms() const { return round_trip_ms / 2; }
   };
   static bool IsBetter(const Reading& fresh, const Reading& known);
+  int64_t WallOf(const Reading& reading) const;
   void Update(uint64_t now_ms);
   std::vector<int64_t> Walls(uint64_t now_ms) const;
   std::vector<int64_t> Times(uint64_t now_ms) const;
@@ -89,6 +96,7 @@ class ClusterClock {
   int64_t middle_ms_ = 0;
   int64_t time_ms_ = 0;
   uint64_t set_back_ms_ = 0;
+  uint64_t not_before_ms_ = 0;
   bool has_compared_ = false;
   uint64_t met_ms_ = 0;      // when it heard of the first other clock
   uint64_t updated_ms_ = 0;  // 0: not yet

@@ -5,7 +5,7 @@ import os
 import time
 
 from clock_faults import ClusterWithClocks, ServerWithClock
-from kindred import ReplyError, check_time, free_port, info, run, run_binary, wait_until
+from kindred import Cluster, ReplyError, check_time, free_port, info, run, run_binary, wait_until
 
 HOUR = 3600
 KEYS = [f"key-{i}" for i in range(60)]  # each node is the primary of some
@@ -86,6 +86,21 @@ def test_absolute_times_are_those_of_a_clock_that_was_set_back(directory):
             assert 35 <= client("ttl", "a") <= 50, client("ttl", "a")
             token = client("siblings", "a")[0]
             assert client("with", "context", token, "set", "c", "v") == "OK"
+
+
+def test_no_ttl_grows_between_nodes_with_equal_clocks(directory):
+    cluster = Cluster(directory).start()
+    with cluster[0].client() as a, cluster[1].client() as b, cluster[2].client() as c:
+        left = HOUR * 1000
+        a("set", "watched", "v", "px", left)
+        end = time.monotonic() + 3.0  # a dozen rounds of heartbeats
+        while time.monotonic() < end:
+            for key, client in zip(KEYS, (a, b, c) * 20):
+                _, ttl = client.pipeline([("set", key, "v", "px", 50_000), ("pttl", key)])
+                assert 0 < ttl <= 50_000, ttl
+                for reader in (a, b, c) * 3:
+                    before, left = left, reader("pttl", "watched")
+                    assert 0 < left <= before, (before, left)
 
 
 def test_clocks_that_differ_end_no_key_early_or_late(directory):

@@ -108,6 +108,47 @@ TEST_F(SharedClockTest, AMemberThatHasJustStartedBuriesNothingByItsOwnClock) {
   EXPECT_TRUE(sweep());
 }
 
+TEST_F(SharedClockTest, ATtlCountsFromTheArrivalOfItsCommandInALongTurn) {
+  Start(1);
+  node_->SetArrival(now_ms_ + 30);
+  EXPECT_EQ(Run({"set", "k", "v", "px", "1000"}).text, "OK");
+  now_ms_ += 30;
+  EXPECT_EQ(Run({"pttl", "k"}).integer, 1000);
+}
+
+TEST_F(SharedClockTest, ALongTurnDistortsNoComparisonOfClocks) {
+  Start(3);
+  node_->SetArrival(now_ms_ + 30);
+  Tell(1, 20), Tell(2, 20);
+  EXPECT_EQ(shared_->clock().TimeMs(now_ms_ + 30), now_ms_ + 30);
+  Receive(1, Heartbeat());
+  const Outbox out = ServeDisk();
+  ASSERT_FALSE(out.answers.empty());
+  EXPECT_EQ(out.answers.back().message.Get<HeartbeatSeen>().clocks.wall_ms, now_ms_ + 30);
+}
+
+TEST_F(SharedClockTest, TheTimeFollowsAClockThatIsSetBackALittleWithoutAStepBack) {
+  Start(1);
+  shared_->cluster().OnWallClock(now_ms_, now_ms_);
+  uint64_t before_ms = 0;
+  for (int i = 1; i <= 2000; ++i) {
+    ++now_ms_;
+    if (i % 100 == 0) shared_->cluster().OnWallClock(now_ms_ - 500, now_ms_);
+    const uint64_t time_ms = shared_->clock().TimeMs(now_ms_);
+    ASSERT_GE(time_ms, std::exchange(before_ms, time_ms));
+  }
+  EXPECT_EQ(before_ms, now_ms_ - 500);
+}
+
+TEST_F(SharedClockTest, ATimeThatWasWrongFromTheStartDoesNotStandStill) {
+  Start(3);
+  shared_->cluster().OnWallClock(now_ms_ + 30'000, now_ms_);
+  now_ms_ += 100;
+  shared_->cluster().OnWallClock(now_ms_ + 29'900, now_ms_);
+  Tell(1, 0), Tell(2, 0);
+  EXPECT_EQ(shared_->clock().TimeMs(now_ms_), now_ms_);
+}
+
 TEST_F(SharedClockTest, KeysExpireByTheClustersTime) {
   Start(1);
   EXPECT_EQ(Run({"set", "k", "v", "px", "1000"}).text, "OK");

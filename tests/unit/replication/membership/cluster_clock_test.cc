@@ -305,6 +305,31 @@ TEST_F(ClusterClockTest, AnAnswersWayIsTakenIntoAccount) {
   EXPECT_EQ(ClockOf(0).OffMs(2), 0) << "this one tells nothing";
 }
 
+TEST_F(ClusterClockTest, EqualClocksGiveExactlyTheirTimeWhateverTheDelays) {
+  members_ = 3;
+  for (const uint64_t there_ms : {0, 1, 2, 3, 40}) {
+    for (const uint64_t back_ms : {0, 1, 2, 3, 40}) {
+      RemoveAll();
+      Add(0), Add(0), Add(0);
+      for (size_t i = 0; i < 12; ++i) {
+        const size_t node = i % 3;
+        Ask(node, (node + 1 + i / 3 % 2) % 3, there_ms, back_ms);
+        ASSERT_EQ(TimeOf(node), 0) << there_ms << " ms there, " << back_ms << " ms back";
+      }
+    }
+  }
+}
+
+TEST_F(ClusterClockTest, ADifferenceThatNoDelayExplainsIsCorrected) {
+  members_ = 3;
+  for (const int64_t ahead_ms : {-6, 6}) {
+    RemoveAll();
+    Add(ahead_ms), Add(0), Add(0);
+    Ask(0, 1, 5, 5), Ask(0, 2, 5, 5);
+    EXPECT_EQ(TimeOf(0), 0);
+  }
+}
+
 TEST_F(ClusterClockTest, ALateAnswerIsNoMoreExactWhereItsNodeHasRestarted) {
   Add(0), Add(0);
   AskAll(0), AskAll(1);
