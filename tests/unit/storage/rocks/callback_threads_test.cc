@@ -37,12 +37,11 @@ void CallFromThreads(const std::function<void(int)>& call) {
   }
 }
 
-// An entry is a key of a fixed size, and nothing else.
+// An entry is a key of a fixed size after its length, as RocksDB encodes it. It has no value.
 class FixedSizeKeys : public rocksdb::MemTableRep::KeyComparator {
  public:
   static constexpr size_t kBytes = 16;
 
-  rocksdb::Slice decode_key(const char* entry) const override { return {entry, kBytes}; }
   int operator()(const char* one, const char* other) const override {
     return (*this)(one, decode_key(other));
   }
@@ -65,12 +64,14 @@ class MemtableThreads : public testing::Test {
     return key;
   }
 
+  static std::string Entry(int number) { return char{FixedSizeKeys::kBytes} + Key(number); }
+
   // The counters are relaxed, so only the table's own atomics order a reader behind the writer.
   void Write() {
     for (int number = 0; number < kEntries; ++number) {
       char* entry = nullptr;
-      const rocksdb::KeyHandle handle = table_->Allocate(FixedSizeKeys::kBytes, &entry);
-      std::ranges::copy(Key(number), entry);
+      const rocksdb::KeyHandle handle = table_->Allocate(1 + FixedSizeKeys::kBytes, &entry);
+      std::ranges::copy(Entry(number), entry);
       table_->Insert(handle);
       written_.store(number + 1, std::memory_order_relaxed);
       if (number % kEntriesPerRound == 0) WaitForAWholeRead();
@@ -99,7 +100,7 @@ class MemtableThreads : public testing::Test {
     const std::unique_ptr<Iterator> it(table_->GetIterator(nullptr));
     std::vector<std::string> keys;
     for (std::invoke(start, it); it->Valid(); std::invoke(advance, it))
-      keys.emplace_back(it->key(), FixedSizeKeys::kBytes);
+      keys.push_back(compare_.decode_key(it->key()).ToString());
     return keys;
   }
 
@@ -124,7 +125,7 @@ TEST_F(MemtableThreads, ScansAreSortedAndLoseNothing) {
 
 TEST_F(MemtableThreads, ALookUpFindsEveryEntryBeforeOneThatWasSeen) {
   ReadBesideTheWriter([&](int written) {
-    if (written == 0 || !table_->Contains(Key(written - 1).data())) return;
+    if (written == 0 || !table_->Contains(Entry(written - 1).data())) return;
     for (int number = std::max(0, written - kEntriesPerRound); number < written; ++number) {
       Iterator* it = table_->GetDynamicPrefixIterator(nullptr);  // owned by its thread
       it->Seek(Key(number), nullptr);
