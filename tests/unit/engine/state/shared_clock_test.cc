@@ -140,15 +140,6 @@ TEST_F(SharedClockTest, TheTimeFollowsAClockThatIsSetBackALittleWithoutAStepBack
   EXPECT_EQ(before_ms, now_ms_ - 500);
 }
 
-TEST_F(SharedClockTest, ATimeThatWasWrongFromTheStartDoesNotStandStill) {
-  Start(3);
-  shared_->cluster().OnWallClock(now_ms_ + 30'000, now_ms_);
-  now_ms_ += 100;
-  shared_->cluster().OnWallClock(now_ms_ + 29'900, now_ms_);
-  Tell(1, 0), Tell(2, 0);
-  EXPECT_EQ(shared_->clock().TimeMs(now_ms_), now_ms_);
-}
-
 TEST_F(SharedClockTest, KeysExpireByTheClustersTime) {
   Start(1);
   EXPECT_EQ(Run({"set", "k", "v", "px", "1000"}).text, "OK");

@@ -353,6 +353,17 @@ TEST_F(ClusterClockTest, SmallDifferencesAreMadeUpForWithoutGoingBack) {
   EXPECT_EQ(ClockOf(0).set_back_ms(), 0u);
 }
 
+TEST_F(ClusterClockTest, ATimeThatWasWrongFromTheStartDoesNotStandStill) {
+  Add(30'000), Add(0), Add(0);
+  true_ms_ += 100;
+  Set(0, 29'900);
+  ASSERT_EQ(ClockOf(0).not_before_ms(), true_ms_ + 30'000);
+  Ask(1, 2), Ask(2, 1);
+  AskAll(0);
+  EXPECT_EQ(TimeOf(0), 0);
+  EXPECT_LE(ClockOf(0).not_before_ms(), true_ms_);
+}
+
 TEST_F(ClusterClockTest, WhereAClusterBeginsNobodyWaitsForWhatItHasNamed) {
   Add(0, kStartMs + 150'000), Add(0), Add(0);
   EXPECT_EQ(TimeOf(0), 150'000) << "alone, too";
