@@ -12,7 +12,7 @@ PGO ?= yes
 IMAGE ?= kindred:0.2.0
 ENGINE ?= $(shell command -v docker > /dev/null && echo docker || echo podman)
 # The last release, with which this one has to link.
-RELEASE ?= ec3d8ae5
+RELEASE ?= 582d6cf2
 
 # A new build folder knows nothing of the tests until somebody wants them; then they are added to
 # what is built already.
@@ -27,7 +27,7 @@ PARTS ?= test lint test-long soak test-models upgrade-test test-package test-ima
 .DEFAULT_GOAL := help
 .PHONY: run build test check soak lint install uninstall installable package bench format asan tsan sim \
   build-tests test-full parts test-long test-models test-package test-debian13 upgrade-test clean help deps \
-  image manifest test-image test-chart
+  image manifest test-image test-chart last-release
 
 help:  ## Show this list
 	@grep -E '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
@@ -60,6 +60,10 @@ test-full:  ## Run all tests, part by part, for hours (PARTS="test-long asan" ch
 # For the scheduled workflow, which runs each as a job.
 parts:
 	@echo $(PARTS)
+
+# For CI, which runs clang-tidy on what has changed since.
+last-release:
+	@echo $(RELEASE)
 
 test-long: build-tests  ## Run the long tests with real processes
 	$(ctest) --preset all -L long

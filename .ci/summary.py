@@ -50,9 +50,6 @@ class Summary:
         if name == "tests":
             if not self.tests or (code and not self.failures):
                 self.failures.append(name)
-        elif code == SKIPPED_CODE:
-            self.skipped += 1
-            self.skips.append(name)
         elif code:
             self.failures.append(name)
         elif name.startswith("lint"):

@@ -7,7 +7,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 jobs=${1:-$(nproc)}
 port=${TRAINING_PORT:-17001}
-build=build-package
+build="build-package"
 work=$(mktemp -d)
 cluster=
 

@@ -1,8 +1,8 @@
 #!/bin/bash
-# lint.sh [clang-format|pyflakes|clang-tidy]...: runs these checks, or all three, with $JOBS jobs.
-# The exit code is 1 if one found something, else 77 if one could not run.
+# lint.sh [clang-format|pyflakes|shellcheck|clang-tidy]...: runs these checks, or all, with $JOBS jobs.
+# The exit code is 1 if one found something, or could not run.
 #
-# clang-format and pyflakes check every file. tidy.py says which files clang-tidy checks.
+# tidy.py says which files clang-tidy checks. The others check every file.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 jobs=${JOBS:-$(nproc)}
@@ -17,7 +17,7 @@ check_files() {
   [[ -s $work/files ]] && xargs -a "$work/files" -P "$jobs" -n 100 "$@" || status=1
 }
 
-[[ $# -gt 0 ]] || set -- clang-format pyflakes clang-tidy
+[[ $# -gt 0 ]] || set -- clang-format pyflakes shellcheck clang-tidy
 for check in "$@"; do
   case $check in
     clang-format)
@@ -29,9 +29,15 @@ for check in "$@"; do
         -print > "$work/files"
       check_files pyflakes3
       ;;
-    clang-tidy) JOBS=$jobs tests/tidy.py || status=$((status ? status : $?)) ;;
+    shellcheck)
+      find .ci conf packaging redis-compat-tests src tests third_party -name node_modules -prune \
+        -o -type f -exec awk 'FILENAME ~ /\.sh$/ || /^#!.*[\/ ](ba|da)?sh( |$)/ { print FILENAME }
+                              { nextfile }' {} + > "$work/files"
+      check_files shellcheck
+      ;;
+    clang-tidy) JOBS=$jobs tests/tidy.py || status=1 ;;
     *)
-      echo "error: '$check' is not clang-format, pyflakes or clang-tidy" >&2
+      echo "error: '$check' is not clang-format, pyflakes, shellcheck or clang-tidy" >&2
       exit 2
       ;;
   esac

@@ -78,8 +78,8 @@ class Summary(unittest.TestCase):
         self.expect(summary("test_good test_missing"), 0, 1, 0)
         self.expect(summary("", program="./missing"), 0, 1, 0)
 
-    def test_each_lint_check_counts(self):
-        self.expect(summary("test_good", "0 1 lint: a\n1 1 lint: b\n77 1 lint: c\n"), 2, 1, 1)
+    def test_each_lint_check_passes_or_fails(self):
+        self.expect(summary("test_good", "0 1 lint: a\n1 1 lint: b\n77 1 lint: c\n"), 2, 2, 0)
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs clang-tidy on the C++ files that the first release does not have, with $JOBS jobs.
 
-The exit code is 1 if it found something, else 77 if it left files unchecked.
+The exit code is 1 if it found something, or could not check a file.
 
 Most of clang-tidy's time goes into library headers, so the sources of one batch of the unity build
 are checked together. They are concatenated, because the analyzer and some warnings pass over
@@ -24,7 +24,6 @@ import shlex
 import subprocess
 import sys
 import tempfile
-import time
 from pathlib import Path
 
 FIRST_RELEASE = "274757f"
@@ -33,7 +32,6 @@ MOVED = {"cache/record_cache.cc", "cache/record_cache.h"}
 BUILD = Path("build-lint")
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "kindred-tidy")
 SCRIPT = Path(__file__).resolve()
-SKIPPED_CODE = 77
 INCLUDE = re.compile(r'^#include "(.*)"', re.M)
 NOT_CODE = re.compile(r'\s*(//(?!.*NOLINT).*|#include (<.*>|".*\.h"))?')
 
@@ -72,13 +70,6 @@ def changed_since(commit, files, texts):
     touched = set(git("diff", "--name-only", commit, "--"))
     return {file for file in files if file not in existed or file in touched and
             code_of(git("show", f"{commit}:{file}")) != code_of(texts[file].splitlines())}
-
-
-def newest_first(files):
-    history = git("diff", "--name-only", "HEAD") + git(
-        "log", "--format=", "--name-only", "--no-renames", f"{FIRST_RELEASE}..")
-    age = {file: number for number, file in enumerate(dict.fromkeys(history))}
-    return sorted(files, key=lambda file: (age.get(file, -1), file))
 
 
 def pass_marks(texts):
@@ -142,48 +133,40 @@ def plan(files, new, texts):
     return units
 
 
-def check(batch, files, texts, header_filter, deadline):
-    """The findings, which are empty if it passes. None if the time is up."""
+def check(batch, files, texts, header_filter):
+    """The findings, which are empty if it passes."""
     lines = [(f"{file}:{number}", line) for file in batch.sources if file in files
              for number, line in enumerate(texts[file].split("\n"), 1)]
     lines += [(f"{file}:1", f'#include "{Path(file).resolve()}"')
               for file in sorted(files) if file.endswith(".h")]
-    seconds = deadline and deadline - time.monotonic()
-    if deadline and seconds <= 0:
-        return None
     with tempfile.NamedTemporaryFile("w", dir=BUILD.resolve(), suffix=".cc") as unit:
         print(*(line for _, line in lines), sep="\n", file=unit, flush=True)
-        try:
-            done = subprocess.run(
-                ["clang-tidy", "--quiet", "--config-file=.clang-tidy",
-                 f"--header-filter={header_filter}", unit.name, "--", *batch.flags,
-                 *{f"-iquote{Path(file).resolve().parent}" for file in files}],
-                capture_output=True, text=True, errors="replace", timeout=seconds, check=False)
-        except subprocess.TimeoutExpired:
-            return None
+        done = subprocess.run(
+            ["clang-tidy", "--quiet", "--config-file=.clang-tidy",
+             f"--header-filter={header_filter}", unit.name, "--", *batch.flags,
+             *{f"-iquote{Path(file).resolve().parent}" for file in files}],
+            capture_output=True, text=True, errors="replace", check=False)
     if done.returncode == 0:
         return ""
     findings = done.stdout or f"{done.stderr}clang-tidy has ended with {done.returncode}\n"
     return re.sub(re.escape(unit.name) + r":(\d+)", lambda at: lines[int(at[1]) - 1][0], findings)
 
 
-def check_all(units, new, texts, marks, deadline):
-    """The files whose batch has passed, and those whose batch has failed."""
+def check_all(units, new, texts, marks):
+    """The files whose batch has findings."""
     headers = "|".join(re.escape(short_name(file)) for file in new if file.endswith(".h"))
-    passed, failed = set(), set()
+    failed = set()
     CACHE.mkdir(parents=True, exist_ok=True)
     with concurrent.futures.ThreadPoolExecutor(int(os.environ.get("JOBS", os.cpu_count()))) as pool:
-        results = pool.map(lambda unit: check(*unit, texts, f"/({headers})$", deadline),
-                           units.items())
+        results = pool.map(lambda unit: check(*unit, texts, f"/({headers})$"), units.items())
         for files, findings in zip(units.values(), results):
             if findings:
                 print(findings, end="", flush=True)
                 failed |= files
-            elif findings is not None:
-                passed |= files
+            else:
                 for file in files:
                     marks[file].touch()
-    return passed, failed
+    return failed
 
 
 def parse_arguments():
@@ -193,8 +176,6 @@ def parse_arguments():
                         help="only these files and folders")
     parser.add_argument("--since", metavar="COMMIT",
                         help="only files in which more than comments and includes have changed")
-    parser.add_argument("--seconds", type=float,
-                        help="stop after this time; the most recently changed files come first")
     parser.add_argument("--fresh", action="store_true", help="forget earlier passes")
     arguments = parser.parse_args()
     for path in arguments.paths:
@@ -205,13 +186,12 @@ def parse_arguments():
 
 def main():
     arguments = parse_arguments()
-    deadline = None if arguments.seconds is None else time.monotonic() + arguments.seconds
     os.chdir(SCRIPT.parent.parent)
-    try:
-        git("--git-dir=.git", "rev-parse", f"{FIRST_RELEASE}^{{commit}}", stderr=subprocess.DEVNULL)
-    except (OSError, subprocess.CalledProcessError):
-        print(f"clang-tidy: not run, as it needs the commit {FIRST_RELEASE} (git fetch --unshallow)")
-        return SKIPPED_CODE
+    for commit in filter(None, (FIRST_RELEASE, arguments.since)):
+        try:
+            git("--git-dir=.git", "rev-parse", f"{commit}^{{commit}}", stderr=subprocess.DEVNULL)
+        except (OSError, subprocess.CalledProcessError):
+            sys.exit(f"clang-tidy: cannot run without the commit {commit} (git fetch --unshallow)")
     texts = read_files()
     new, marks = new_files(texts), pass_marks(texts)
     chosen = {file for file in new if not arguments.paths or
@@ -222,14 +202,12 @@ def main():
         for file in chosen:
             marks[file].unlink(missing_ok=True)
     due = {file for file in chosen if not marks[file].exists()}
-    units = plan(newest_first(due), new, texts) if due else {}
+    units = plan(sorted(due), new, texts) if due else {}
     print(f"clang-tidy: {len(due)} files in {len(units)} batches", flush=True)
-    passed, failed = check_all(units, new, texts, marks, deadline)
-    unchecked = due - passed - failed
+    failed = check_all(units, new, texts, marks)
     print(f"clang-tidy: of {len(chosen)} files, {len(chosen - due)} passed earlier, "
-          f"{len(due & passed)} passed now, {len(due & failed)} are in batches with findings, "
-          f"and {len(unchecked)} were not reached")
-    return 1 if failed else SKIPPED_CODE if unchecked else 0
+          f"{len(due - failed)} passed now, and {len(due & failed)} are in batches with findings")
+    return 1 if failed else 0
 
 
 if __name__ == "__main__":
