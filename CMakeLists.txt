@@ -1,7 +1,8 @@
 # Kindred's build. The folders of src/ are one target each (src/CMakeLists.txt holds the include
 # rule); tests are one binary per folder (tests/CMakeLists.txt). Presets are in CMakePresets.json.
 cmake_minimum_required(VERSION 3.25)
-project(kindred VERSION 0.2.0 LANGUAGES C CXX)
+# After a change of the version, run `make version`.
+project(kindred VERSION 0.4.0 LANGUAGES C CXX)
 
 set(KINDRED_SANITIZER "" CACHE STRING "Build with a sanitizer: address, thread, or nothing")
 set_property(CACHE KINDRED_SANITIZER PROPERTY STRINGS "" address thread)

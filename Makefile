@@ -9,7 +9,7 @@ DIR ?= data
 PREFIX ?= /usr/local
 DESTDIR ?=
 PGO ?= yes
-IMAGE ?= kindred:0.2.0
+IMAGE ?= kindred:$(shell packaging/version.sh)
 ENGINE ?= $(shell command -v docker > /dev/null && echo docker || echo podman)
 # The last release, with which this one has to link.
 RELEASE ?= 582d6cf2
@@ -27,7 +27,7 @@ PARTS ?= test lint test-long soak test-models upgrade-test test-package test-ima
 .DEFAULT_GOAL := help
 .PHONY: run build test check soak lint install uninstall installable package bench format asan tsan sim \
   build-tests test-full parts test-long test-models test-package test-debian13 upgrade-test clean help deps \
-  image manifest test-image test-chart last-release
+  image manifest test-image test-chart last-release version
 
 help:  ## Show this list
 	@grep -E '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
@@ -112,6 +112,9 @@ package: deps-build-package  ## Write build/kindred.deb, a package for this Debi
 image: $(if $(filter podman,$(ENGINE)),deps-image)  ## Build the container image (IMAGE=, ENGINE=, BASE=, PGO=, IMAGE_FLAGS=)
 	$(ENGINE) build -f packaging/Containerfile -t $(IMAGE) --build-arg JOBS=$(JOBS) \
 	  --build-arg PGO=$(PGO) $(if $(BASE),--build-arg BASE=$(BASE)) $(IMAGE_FLAGS) .
+
+version:  ## Copy the version from CMakeLists.txt to the chart and the other files that need it
+	packaging/version.sh write
 
 manifest:  ## Write conf/kubernetes/kindred.yaml anew from the Helm chart; needs helm
 	packaging/manifest.sh conf/kubernetes/kindred.yaml

@@ -177,7 +177,7 @@ spec:
                     app: "kindred"
       containers:
         - name: kindred
-          image: "kindred:0.2.0"
+          image: "kindred:0.4.0"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false

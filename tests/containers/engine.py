@@ -14,7 +14,7 @@ from monitoring import ROOT, get
 if not os.environ.get("KINDRED_OWN_NETWORK"):
     sys.exit("error: run this with tests/containers/check.sh")
 
-IMAGE = re.search(r"^IMAGE \?= (.*)", (ROOT / "Makefile").read_text(), re.MULTILINE)[1]
+IMAGE = "kindred:" + subprocess.check_output([ROOT / "packaging/version.sh"], text=True).strip()
 # With all that a shell, TOML, YAML, Helm or Kubernetes might take for syntax.
 PASSWORD = "-o \"pen' $(POD_IP) $$ \\n {{ sé }} #,"
 

@@ -186,8 +186,9 @@ def test_with_tls_a_pod_restarts_and_the_job_backs_up_to_s3(directory):
 def test_the_manifest_replaces_that_of_the_last_release_and_rolls(directory):
     release = re.search(r"^RELEASE \?= (.*)", (ROOT / "Makefile").read_text(), re.MULTILINE)[1]
     manifest = "conf/kubernetes/kindred.yaml"
-    released = re.sub(r"image: .*", f"image: {IMAGE}", output("git", "-C", ROOT, "show", f"{release}:{manifest}"))
+    released = re.sub(r"image: .*", "image: kindred:last", output("git", "-C", ROOT, "show", f"{release}:{manifest}"))
     with kubernetes(directory) as (api, kubelet):
+        podman("tag", IMAGE, "kindred:last")
         api.create("v1", "Secret", "kindred", stringData={
             "kindred.toml": f"requirepass = {json.dumps(PASSWORD)}\n", "cluster-secret": "0123" * 8})
         api.kubectl("apply", "-f", "-", input=released)

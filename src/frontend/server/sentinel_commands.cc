@@ -178,7 +178,7 @@ void SentinelHelp(Session&, Args args, ReplyWriter& reply, uint64_t) {
 
 // They change nothing, so unlike Redis's they are not for administrators only.
 constexpr SessionCommand SentinelRow(std::string_view name, int arity, SessionHandler run,
-                                     std::string_view summary) {
+                                     std::string_view summary, std::string_view since = "0.2.0") {
   SessionCommand command;
   command.row.name = name;
   command.row.arity = arity;
@@ -186,7 +186,7 @@ constexpr SessionCommand SentinelRow(std::string_view name, int arity, SessionHa
   command.row.kind = RowKind::kSession;
   command.row.acl = kAclConnection;
   command.row.summary = summary;
-  command.row.since = "0.2.0";
+  command.row.since = since;
   command.row.group = "connection";
   command.row.complexity = "O(N) for N nodes";
   command.row.arguments = arity == 3 ? "master-name" : "";
@@ -215,7 +215,7 @@ constexpr SessionCommand kSentinelCommands[] = {
     SentinelRow("sentinel|sentinels", 3, SentinelOfName<&SentinelPicture::WriteSentinels>,
                 "On the Sentinel port, lists the Sentinel ports of the other nodes."),
     SentinelRow("sentinel|ckquorum", 3, SentinelOfName<&SentinelPicture::WriteQuorum>,
-                "On the Sentinel port, checks that the node reaches a majority."),
+                "On the Sentinel port, checks that the node reaches a majority.", "0.3.0"),
     SentinelRow("sentinel|myid", 2, SentinelMyId, "On the Sentinel port, returns the node's id."),
     {.row = HelpRow("sentinel|help", "0.2.0", "connection"), .run = SentinelHelp},
 };

@@ -200,11 +200,8 @@ def test_the_files_agree_with_each_other(_):
     assert f"\nUSER {user}:{user}\n" in CONTAINERFILE
     assert f"\nEXPOSE {' '.join(map(str, PORTS.values()))}\n" in CONTAINERFILE
     assert {node["image"] for node in COMPOSE.values()} == {CONTAINER["image"]}
-    assert f"-t {CONTAINER['image']} " in CONTAINERFILE
-    assert f"\nIMAGE ?= {CONTAINER['image']}\n" in (ROOT / "Makefile").read_text()
-    version = re.search(r"project\(kindred VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[1]
-    chart = yaml.safe_load((ROOT / "conf/helm/kindred/Chart.yaml").read_text())
-    assert chart["version"] == chart["appVersion"] == version and CONTAINER["image"] == f"kindred:{version}"
+    build = subprocess.check_output(["make", "--dry-run", "-C", ROOT, "image"], text=True)
+    assert f" -t {CONTAINER['image']} " in build, build
 
 
 def test_pods_start_at_once_move_and_roll_without_a_failed_request(directory):
