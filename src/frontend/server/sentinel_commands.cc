@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "command/handler_tools.h"
 #include "fmt/format.h"
 #include "server/command_families.h"
 #include "server/help.h"
