@@ -2,10 +2,10 @@
 
     KINDRED_BINARY=<binary of the release> python3 tests/process/lib/released_data.py <commit>
 
-writes released_data/<commit>.tar.xz, and <commit>-backup.tar.xz with a full and an incremental
-backup of the same data. A folder that is committed is never written again. What later
-releases can store in addition goes into a new part, with a new name in FEATURES;
-released_data_test.py checks each part in the folders that have it."""
+writes released_data/<commit>.tar.xz, <commit>-backup.tar.xz with a full and an incremental backup
+of the same data, and <commit>-cluster.tar.xz with prepared transactions. A folder that is committed
+is never written again. What later releases can store in addition goes into a new part, with a new
+name in FEATURES; released_data_test.py checks each part in the folders that have it."""
 
 import glob
 import os
@@ -15,17 +15,22 @@ import tarfile
 import time
 
 from clock_faults import ServerWithClock
-from kindred import free_port, run_binary, temporary_directory
+from kindred import free_port, run_binary, temporary_directory, wait_until
 from large_collections import pages_of
 from released_collections import FAR_MS, write_collections
 from released_redis8 import LAST_ROW, write_redis8
+from released_search import write_search
+from released_transactions import write_cluster
+from rocksdb_log import logged_entries
 
 FOLDER = os.path.join(os.path.dirname(os.path.abspath(__file__)), "released_data")
 # What each release has beyond strings, TTLs, siblings, flushes and users.
 FEATURES = {"274757f": set(), "e6e01cb": {"patches", "functions", "swapdb"},
             "991f2197": {"patches", "functions", "swapdb", "collections", "backup"},
             "ec3d8ae5": {"patches", "functions", "swapdb", "collections", "backup", "redis8",
-                         "detached"}}
+                         "detached"},
+            "582d6cf2": {"patches", "functions", "swapdb", "collections", "backup", "redis8",
+                         "detached", "blobs", "search", "cluster"}}
 
 # The writer's clock is set back to this, so that no reader's clock is behind the data.
 WRITTEN_AT = 1_700_000_000
@@ -64,6 +69,8 @@ def write_place(client, place, features):
         write_collections(client, place)
     if "redis8" in features:
         write_redis8(client, place)
+    if "search" in features:
+        write_search(client, place)
     client("select", 5)
     client("set", f"{place}:elsewhere", "in another database")
     client("select", 0)
@@ -115,16 +122,32 @@ def check_files(directory, features):
 
     assert bytes_of("sst") and b"log:siblings" in bytes_of("log")
     assert b"table:siblings" not in bytes_of("log")
+    if "blobs" in features:
+        value = strings("table")[b"table:blob"]
+        assert [kind for kind in ("blob", "sst", "log") if value in bytes_of(kind)] == ["blob"]
+    if "search" in features:
+        assert any(b"steam" in key for key in logged_entries(directory)["search"]), "no index is stored"
     # Now and then a change is written whole: run this again.
     copies = (bytes_of("blob") + bytes_of("log")).count(LARGE[-64:])
     assert "patches" not in features or copies == 1, "the large value was not patched"
     assert "redis8" not in features or bytes_of("log").count(LAST_ROW) == 1, "nor was the document"
 
 
-def pack(directory, archive_name):
+def pack(directory, archive_name, names=None):
+    def without_reserve(entry):
+        return None if os.path.basename(entry.name) == "reserve" else entry  # only zeros
+
     with tarfile.open(os.path.join(FOLDER, f"{archive_name}.tar.xz"), "x:xz") as archive:
-        for name in sorted(set(os.listdir(directory)) - {"reserve"}):  # only zeros
-            archive.add(os.path.join(directory, name), name)
+        for name in names or sorted(os.listdir(directory)):
+            archive.add(os.path.join(directory, name), name, filter=without_reserve)
+
+
+def try_cluster(release):
+    with temporary_directory() as directory:
+        if not write_cluster(directory, WRITTEN_AT):
+            return False
+        pack(directory, f"{release}-cluster", ["node-1", "node-2", "node-3"])
+        return True
 
 
 def main(release):
@@ -139,6 +162,8 @@ def main(release):
                 assert "detached" not in FEATURES[release] or pages_of(client, "trimmed") > 1
             back_up(server, "incremental")
             pack(server.directory + "-backup", f"{release}-backup")
+    if "cluster" in FEATURES[release]:
+        wait_until(lambda: try_cluster(release), 300, "a kill leaves prepared transactions")
 
 
 if __name__ == "__main__":

@@ -4,13 +4,16 @@ says what is in them)."""
 import os
 import subprocess
 
-from kindred import ReplyError, Server, free_port, run, run_binary, wait_until
+from kindred import Cluster, ReplyError, Server, free_port, run, run_binary, wait_until
 from large_collections import pages_of
 from released_collections import change_and_undo, check_collections, collection_keys
-from released_data import FAR_MS, FEATURES, FOLDER, PATCHED, PLACES, TRIMMED, strings
+from released_data import FAR_MS, FEATURES, FOLDER, PATCHED, PLACES, TRIMMED, check_files, strings
 from released_redis8 import change_redis8, check_redis8, redis8_keys
+from released_search import change_search, check_search, search_keys
+from released_transactions import NEW, OLD, TRANSACTIONS, keys_of, mset, stored_outcomes
 
 BACKUPS = {f"{release}-backup": has for release, has in FEATURES.items() if "backup" in has}
+CLUSTERS = [f"{release}-cluster" for release, has in FEATURES.items() if "cluster" in has]
 
 
 def places_with(feature, features):
@@ -35,6 +38,9 @@ def check_keys(client, values, features):
     for place in places_with("redis8", features):
         check_redis8(client, place)
         all_keys += redis8_keys(place)
+    for place in places_with("search", features):
+        check_search(client, place)
+        all_keys += search_keys(place)
     if "detached" in features:
         assert client("lrange", "trimmed", 0, -1) == TRIMMED[-1:]
         all_keys.append(b"trimmed")
@@ -80,6 +86,8 @@ def check_last_changes(server, features):
     with server.client() as client:
         for place in places_with("redis8", features):
             change_redis8(client, place)
+        for place in places_with("search", features):
+            change_search(client, place)
 
 
 def unpack(directory, name):
@@ -92,6 +100,7 @@ def unpack(directory, name):
 
 def open_and_go_on(directory, release):
     server = Server(unpack(directory, release), free_port())
+    check_files(server.directory, FEATURES[release])
     values = live_values()
     check(server.start().wait_ready(), values, FEATURES[release])
     with server.client() as client:
@@ -109,7 +118,7 @@ def open_and_go_on(directory, release):
 
 
 def test_the_folder_of_each_release_opens_whole_and_takes_writes(directory):
-    assert sorted(os.listdir(FOLDER)) == sorted(f"{name}.tar.xz" for name in FEATURES | BACKUPS)
+    assert set(os.listdir(FOLDER)) == {f"{name}.tar.xz" for name in (*FEATURES, *BACKUPS, *CLUSTERS)}
     for release in FEATURES:
         print(f"    {release}")
         open_and_go_on(directory, release)
@@ -126,6 +135,30 @@ def test_the_backup_of_each_release_is_restored_whole_and_can_be_continued(direc
             assert code == 0, out + err
         check(server, live_values(), features)
         check_last_changes(server, features)
+
+
+def values_of_transactions(server):
+    """Key by key, so that no transaction of the reader hides a partial one."""
+    with server.client() as client:
+        return [{client("get", key) for key in keys_of(n)} for n in TRANSACTIONS]
+
+
+def test_prepared_transactions_of_each_release_end_atomically_as_decided(directory):
+    for name in CLUSTERS:
+        folder = unpack(directory, name)
+        cluster = Cluster(folder, 3)
+        outcomes = stored_outcomes(cluster)
+        for server in cluster:
+            server.log = f"{folder}-{server.port}.log"  # where run() looks for it
+            server.start("--join", ",".join(f"127.0.0.1:{each.peer_port}" for each in cluster))
+        values, *others = map(values_of_transactions, cluster.wait_ready())
+        assert others == [values] * 2 and all(each in ({OLD}, {NEW}) for each in values), (values, others)
+        for outcome, value in (("committed", NEW), ("aborted", OLD)):
+            assert {each for n in outcomes[outcome] for each in values[n]} == {value}, (outcomes, values)
+        with cluster[0].client() as client:
+            assert all(client(*mset(n, "later")) == "OK" for n in TRANSACTIONS)
+        assert values_of_transactions(cluster[1]) == [{b"later"}] * len(TRANSACTIONS)
+        assert cluster.stop() == [0] * 3
 
 
 if __name__ == "__main__":
