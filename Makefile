@@ -20,9 +20,18 @@ configure = cmake --preset release $(if $(wildcard build/CMakeCache.txt),,-DKIND
 configure_tests = cmake --preset release -DKINDRED_TESTS=ON
 build = cmake --build --preset release -j $(JOBS)
 # Most tests wait, so more run than there are cores; tests/kindred_test.cmake sets the real limits.
-ctest = ctest -j $$(($(JOBS) + 3)) $(CTEST_FLAGS)
+more_jobs = $$(($(JOBS) + 3))
+# $(call ctest,JOBS,ARGUMENTS) runs tests, and lists the cases that they have skipped.
+ctest = ctest -j $(1) $(2) --output-junit "$(JUNIT)" $(CTEST_FLAGS) && tests/skips.py list "$(JUNIT)"
+JUNIT ?= $(CURDIR)/build/$@.xml
 PARTS ?= test lint test-long soak test-models upgrade-test test-package test-image test-chart \
   test-debian13 asan tsan
+
+# Servers from conda-forge, with which the long tests compare. A folder is named PACKAGE-VERSION.
+redis_8 = build-peers/redis-server-8.8/bin/redis-server
+valkey_9 = build-peers/valkey-server-9.1/bin/valkey-server
+kvrocks = build-peers/kvrocks-2.14/bin/kvrocks
+peers = $(redis_8) $(valkey_9) $(kvrocks)
 
 .DEFAULT_GOAL := help
 .PHONY: run build test check soak lint install uninstall installable package bench format asan tsan sim \
@@ -51,10 +60,20 @@ build-tests: deps-build-package-test
 	$(build)
 
 test: build-tests  ## Build everything and run the tests, except the long ones
-	$(ctest) --preset release
+	$(call ctest,$(more_jobs),--preset release)
 
-test-full:  ## Run all tests, part by part, for hours (PARTS="test-long asan" chooses)
-	@failed=; for part in $(PARTS); do $(MAKE) $$part || failed="$$failed $$part"; done; \
+$(peers): folder = $(word 2,$(subst /, ,$@))
+$(peers):
+	@command -v micromamba > /dev/null || { echo "error: installing $(folder) needs micromamba" >&2; exit 1; }
+	micromamba create --yes --quiet --prefix "$(CURDIR)/build-peers/$(folder)" --override-channels \
+	  --channel conda-forge $(subst $(@F)-,$(@F)=,$(folder))
+
+test-full: export KINDRED_REDIS_8 ?= $(CURDIR)/$(redis_8)
+test-full: export KINDRED_VALKEY_9 ?= $(CURDIR)/$(valkey_9)
+test-full: export KINDRED_KVROCKS ?= $(CURDIR)/$(kvrocks)
+test-full: deps-test $(if $(filter test-long asan,$(PARTS)),$(peers))  ## Run all tests, part by part, for hours (PARTS="test-long asan" chooses)
+	@failed=; for part in $(PARTS); do \
+	  tests/skips.py check $$part $(MAKE) $$part || failed="$$failed $$part"; done; \
 	  echo "Parts that failed:$${failed:- none}"; test -z "$$failed"
 
 # For the scheduled workflow, which runs each as a job.
@@ -66,15 +85,15 @@ last-release:
 	@echo $(RELEASE)
 
 test-long: build-tests  ## Run the long tests with real processes
-	$(ctest) --preset all -L long
+	$(call ctest,$(more_jobs),--preset all -L long)
 
 test-models: deps-build-test  ## Run the executable models of the protocols
 	$(configure_tests)
-	$(ctest) --preset all -L models
+	$(call ctest,$(more_jobs),--preset all -L models)
 
 test-package: build-tests  ## Make the package, install it in a root of its own, and run its service
 	$(MAKE) package
-	$(ctest) --preset all -R '^process_(package|service)_test'
+	$(call ctest,$(more_jobs),--preset all -R '^process_(package|service)_test')
 
 test-image: deps-chroot-image  ## Build the image, and run it alone and from the Compose file
 	JOBS=$(JOBS) tests/containers/check.sh build image
@@ -88,10 +107,10 @@ test-debian13: deps-chroot  ## Build, run, package and test in a Debian 13 root 
 check: deps-build-test  ## Build what changed and run the quick tests, in under three minutes
 	$(configure_tests)
 	$(build) --target checked
-	ctest --preset release -j $(JOBS) -L check
+	$(call ctest,$(JOBS),--preset release -L check)
 
 soak: build-tests  ## Run many more simulator seeds, all sabotages, and the fuzzers for longer
-	ctest -j $(JOBS) $(CTEST_FLAGS) --preset all -L soak
+	$(call ctest,$(JOBS),--preset all -L soak)
 
 lint: deps-build-lint-test  ## Look for faults in the sources without running them
 	JOBS=$(JOBS) tests/lint.sh
@@ -129,7 +148,7 @@ bench: deps-build-test  ## Compare speed with Redis, or PEER=path/to/server, and
 asan tsan: deps-build-package-test
 	cmake --preset $@
 	cmake --build --preset $@ -j $(JOBS)
-	ctest --preset $@ -j $(JOBS)
+	$(call ctest,$(JOBS),--preset $@)
 
 asan:  ## Run the tests under AddressSanitizer and UndefinedBehaviorSanitizer
 tsan:  ## Run tests of every kind of thread under ThreadSanitizer

@@ -7,13 +7,11 @@ ctest's tests and each lint check counts once. Skipped cases inside a test count
 import pathlib
 import re
 import sys
-from xml.etree import ElementTree
 
-SKIPPED_CODE = 77
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests"))
+from skips import is_skipped, read_tests, skips_of  # noqa: E402  (the path has to be set first)
+
 SLOWEST = 20
-# The counts that kindred.py, redis-compat-tests/run and GoogleTest print.
-SKIPPED_CASES = r"^(?:\d+ passed, \d+ failed, (?=\d+ skipped)|\[  SKIPPED \] )(\d+) "
-SKIP_DETAILS = r"^(?:skip |\[  SKIPPED \] (?=\S+$))(.*)"
 # Of a case that kindred.py reports as failed: its name, its traceback and the start of its error.
 FAILED_CASE = r"^FAIL .*\nTraceback .*\n(?:  .*\n)*.*"
 CAUSE_LINES = 16
@@ -21,7 +19,7 @@ CAUSE_LINES = 16
 
 class Summary:
     def __init__(self):
-        self.passed = self.skipped = 0
+        self.passed = 0
         self.failures, self.causes, self.skips, self.retries = [], [], [], []
         self.tests, self.phases = [], []  # (seconds, name)
 
@@ -29,20 +27,13 @@ class Summary:
         name, output = test.get("name"), test.findtext("system-out", "")
         self.tests.append((float(test.get("time")), name))
         self.retries += [f"{name}: {line}" for line in re.findall(r"^slow (.*)", output, re.M)]
-        skipped = sum(map(int, re.findall(SKIPPED_CASES, output, re.M)))
-        # ctest also calls a test skipped whose program is missing.
-        if test.find(f"skipped[@message='SKIP_RETURN_CODE={SKIPPED_CODE}']") is not None:
-            skipped = max(skipped, 1)
-        elif test.get("status") == "run":
+        self.skips += skips_of(test)
+        if test.get("status") == "run":
             self.passed += 1
-        else:
+        elif not is_skipped(test):
             self.failures.append(name)
             cause = "\n".join(re.findall(FAILED_CASE, output, re.M)[:1]) or output
             self.causes += [name, *(f"  {line:.200}" for line in cause.splitlines()[-CAUSE_LINES:])]
-        if skipped:
-            self.skipped += skipped
-            details = re.findall(SKIP_DETAILS, output, re.M) or [f"{skipped} of its cases"]
-            self.skips += [f"{name}: {detail}" for detail in details]
 
     def add_phase(self, code, seconds, name):
         """Comes after the tests, whose failures are not counted again for their phase."""
@@ -64,7 +55,7 @@ class Summary:
                              ("Failed", self.failures)):
             yield f"== {title}"
             yield from (f"  {line}" for line in lines or ["none"])
-        yield f"{self.passed} passed, {len(self.failures)} failed, {self.skipped} skipped"
+        yield f"{self.passed} passed, {len(self.failures)} failed, {len(self.skips)} skipped"
 
 
 def timed(entries):
@@ -74,7 +65,7 @@ def timed(entries):
 def main(phases, junit):
     summary = Summary()
     if junit.exists():
-        for test in ElementTree.fromstring(junit.read_text("utf-8", "replace")).iter("testcase"):
+        for test in read_tests(junit):
             summary.add_test(test)
     for line in phases.read_text().splitlines():
         code, seconds, name = line.split(" ", 2)

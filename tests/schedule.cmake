@@ -49,6 +49,7 @@ set(KINDRED_LONG
   large_groups:*sorted_set*
   large_values:*small_commands_go_on
   live_import:*whatever_breaks,*slow_copy*,*during_the_lag,*failover_and_a_resharding
+  live_import_sources:*from_redis_8,*from_valkey_9
   long_commands:*a_million*,*and_a_crash
   model:*a_node_answers*
   moves:*gone_for_good*,*grows_into*
@@ -67,6 +68,7 @@ set(KINDRED_LONG
   search_cluster:*joins_or*,*frees_its*
   sites:*repairs_a_node*,*large_hash*,*combines_keys*,*home_site_of_three,*second_site*
   staged_copies:*restore_is_staged*,*survives_the_death*,*keeps_changing*
+  streams:*redis_8
   succession:*a_deep_repair*,*while_clients_write,*not_a_second_one,*another_node_is_away
   tools:*looks_at_the_keys,*cli_measures,*inserts_masses,*benchmark_runs*
   unread_replies:*slow_reader*,*by_tls,*transactions_and_mget)

@@ -1,4 +1,5 @@
-"""Outcomes reach CI's last line unchanged: from a case, through kindred.run() and ctest."""
+"""Outcomes reach CI's last line unchanged: from a case, through kindred.run() and ctest. And a
+skip fails `make test-full` unless it is expected."""
 
 import os
 import pathlib
@@ -80,6 +81,36 @@ class Summary(unittest.TestCase):
 
     def test_each_lint_check_passes_or_fails(self):
         self.expect(summary("test_good", "0 1 lint: a\n1 1 lint: b\n77 1 lint: c\n"), 2, 2, 0)
+
+
+class Skips(unittest.TestCase):
+    def passes(self, script, part="test", properties=""):
+        """Whether that part passes, if its one test runs this shell script."""
+        with tempfile.TemporaryDirectory() as folder:
+            pathlib.Path(folder, "CTestTestfile.cmake").write_text(
+                f"add_test(one sh -c [=[{script}]=])\n"
+                f"set_tests_properties(one PROPERTIES SKIP_RETURN_CODE 77 {properties})\n")
+            skips = [sys.executable, TESTS / "skips.py"]
+            return subprocess.run(
+                [*skips, "check", part, "sh", "-c", 'ctest --output-junit out && "$@" list out',
+                 "sh", *skips],
+                cwd=folder, capture_output=True, check=False).returncode == 0
+
+    def test_without_skips_the_tests_decide(self):
+        self.assertTrue(self.passes("true"))
+        self.assertFalse(self.passes("false"))
+
+    def test_each_kind_of_skip_fails(self):
+        for script in ("exit 77", "echo skip test_a: KINDRED_REDIS_8 is not set",
+                       "echo '[  SKIPPED ] Disk.Fills (0 ms)'", "echo '[  PASSED  ] 0 tests.'",
+                       "seq 10000; echo skip test_a: ctest drops this line"):
+            self.assertFalse(self.passes(script), script)
+        self.assertFalse(self.passes("true", properties="DISABLED ON"))
+
+    def test_a_skip_is_expected_only_in_its_part(self):
+        script = "echo skip test_a: a sanitizer wants to be loaded first"
+        self.assertTrue(self.passes(script, "asan"))
+        self.assertFalse(self.passes(script, "test"))
 
 
 if __name__ == "__main__":

@@ -47,7 +47,7 @@ def _reasons_in(path):
             name, colon, reason = line.rpartition(": ")
             if not colon or not reason.strip():
                 raise ValueError(f"{path.name}: no reason given: {line}")
-            reasons[name] = reason
+            reasons[name] = f"{reason} ({path.name})"
     return reasons
 
 

@@ -55,6 +55,8 @@ class Report:
         for title, outcome, details in results:
             if outcome == "FAIL":
                 print(f"     case: {title}\n{textwrap.indent(details, '       ')}", flush=True)
+            elif outcome == "skip":
+                print(f"skip {name}/{title}: {details or 'in no list of skips'}", flush=True)
 
     def failure(self, name, target, details):
         self.script(name, target, [("(the whole script)", "FAIL", details)])
@@ -127,7 +129,8 @@ def _run_program(name, target, report, skips):
                        COMPAT_REFERENCE=str(target.reference),
                        COMPAT_SKIP="\n".join(skips.titles(name)), PYTHONDONTWRITEBYTECODE="1")
     code, output = _call(command, environment, SCRIPT_SECONDS)
-    results = _read_results(output)
+    results = [(title, outcome, skips.reason(f"{name}/{title}") if outcome == "skip" else details)
+               for title, outcome, details in _read_results(output)]
     if code != 0:
         results.append(("(the whole script)", "FAIL", f"it ended with {code}\n{output[-3000:]}"))
     elif not results:

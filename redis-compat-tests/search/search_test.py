@@ -39,6 +39,7 @@ def test_redis_om_and_node_redis(directory):
                                 env=dict(os.environ, COMPAT_PORTS=f"{node.port},{node.cluster_port}"),
                                 stdout=subprocess.PIPE, timeout=120).stdout
         assert "FAIL" not in report and ", closes" in report, report
+        sys.stdout.writelines(line for line in report.splitlines(True) if line.startswith("skip "))
 
 
 def test_redisvl_and_redis_om_for_python(directory):

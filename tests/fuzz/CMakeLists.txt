@@ -2,7 +2,10 @@
 # they are made of are compiled by clang whatever the rest is compiled by. Each runs for 15 seconds,
 # and for a minute in `make soak`, beginning with the inputs that are kept in corpus/.
 find_program(CLANGXX NAMES clang++ clang++-14)
-if(NOT CLANGXX OR KINDRED_SANITIZER)
+if(KINDRED_SANITIZER)
+  return()
+elseif(NOT CLANGXX)
+  kindred_test(fuzz fuzz 60 ${CMAKE_COMMAND} -E echo "skip all fuzzers: clang++ is missing")
   return()
 endif()
 

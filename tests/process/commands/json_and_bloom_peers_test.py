@@ -11,7 +11,7 @@ import random
 from unittest import SkipTest
 
 from documents import ITEMS, LARGE, chunks_of, documents_of
-from kindred import Cluster, RedisServer, ReplyError, Server, free_port, run
+from kindred import Cluster, RedisServer, ReplyError, Server, free_port, peer_binary, run
 from live_import import Import, wait_applied
 from snapshots import address, succeeds
 
@@ -22,31 +22,16 @@ CHANGED_FROM_THE_END = {f"json.{name}" for name in (
     "arrappend", "arrinsert", "arrpop", "arrtrim", "strappend", "toggle", "numincrby", "nummultby")}
 
 
-def program(variable):
-    if variable not in os.environ:
-        raise SkipTest(f"{variable} is not set")
-    return os.environ[variable]
-
-
 class Kvrocks(Server):
     def command(self, *more):
         os.makedirs(self.directory, exist_ok=True)
-        return [program("KINDRED_KVROCKS"), "--bind", "127.0.0.1", "--port", str(self.port), "--dir",
+        return [peer_binary("KINDRED_KVROCKS"), "--bind", "127.0.0.1", "--port", str(self.port), "--dir",
                 self.directory]
 
 
-class Redis8(RedisServer):
-    def command(self, *more):
-        return [program("KINDRED_REDIS_8"), *super().command(*more)[1:]]
-
-
-class JsonServer(RedisServer):
-    def command(self, *more):
-        return [program("KINDRED_JSON_SERVER"), *super().command(*more)[1:]]
-
-
 def redis_with_filters(directory, name, *options):
-    redis = Redis8(f"{directory}/{name}", free_port(), "--repl-diskless-sync-delay", 0, *options)
+    redis = RedisServer(f"{directory}/{name}", free_port(), "--repl-diskless-sync-delay", 0, *options,
+                        binary=peer_binary("KINDRED_REDIS_8"))
     if redis.start().wait_ready().client()("command", "info", "bf.add") == [None]:
         raise SkipTest("that Redis has no Bloom filters")
     return redis
@@ -175,7 +160,8 @@ def test_filters_come_from_redis_8_and_go_back(directory):
 
 def test_documents_come_from_a_server_with_the_module_and_go_back(directory):
     def start(name):
-        return JsonServer(f"{directory}/{name}", free_port(), "--repl-diskless-sync-delay", 0).start().wait_ready()
+        return RedisServer(f"{directory}/{name}", free_port(), "--repl-diskless-sync-delay", 0,
+                           binary=peer_binary("KINDRED_JSON_SERVER")).start().wait_ready()
 
     def values_of(server):
         return {key: json.loads(text) for key, (_, text) in documents_of(server).items()}

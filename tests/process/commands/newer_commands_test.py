@@ -7,9 +7,8 @@ KINDRED_STEPS give other and longer runs.
 
 import os
 import random
-from unittest import SkipTest
 
-from kindred import Cluster, RedisServer, free_port, run
+from kindred import Cluster, RedisServer, free_port, peer_binary, run
 from live_import import Import, wait_applied
 from snapshots import address, succeeds
 
@@ -111,15 +110,8 @@ def without_times(reply):
 
 
 def start_reference(directory, variable):
-    program = os.environ.get(variable)
-    if not program:
-        raise SkipTest(f"{variable} is not set")
-
-    class Reference(RedisServer):
-        def command(self, *more):
-            return [program, *super().command(*more)[1:]]
-
-    return Reference(f"{directory}/reference", free_port(), "--repl-diskless-sync-delay", 0).start().wait_ready()
+    return RedisServer(f"{directory}/reference", free_port(), "--repl-diskless-sync-delay", 0,
+                       binary=peer_binary(variable)).start().wait_ready()
 
 
 def compare(directory, variable, draw, comparable=list):

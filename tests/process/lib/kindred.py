@@ -240,10 +240,21 @@ class Server:
 class RedisServer(Server):
     """A redis-server process, to compare with; the rest is as for a node of Kindred."""
 
+    def __init__(self, directory, port, *options, binary="redis-server"):
+        super().__init__(directory, port, *options)
+        self.binary = binary
+
     def command(self, *more):
         os.makedirs(self.directory, exist_ok=True)
-        return ["redis-server", "--port", str(self.port), "--bind", "127.0.0.1", "--dir",
+        return [self.binary, "--port", str(self.port), "--bind", "127.0.0.1", "--dir",
                 self.directory, "--save", "", *self.options, *more]
+
+
+def peer_binary(variable):
+    """The server that this environment variable names. Without it the case is skipped."""
+    if not os.environ.get(variable):
+        raise SkipTest(f"{variable} is not set")
+    return os.environ[variable]
 
 
 def require_redis_7_0():

@@ -1,14 +1,14 @@
 """`kindred import --follow` from sources that are replaced, cut off or unusually configured.
 
-KINDRED_NEWER_REDIS may list, like PATH, folders with the redis-server of a Redis 8 or a Valkey 9.
-The functions check_* then run against each."""
+The functions check_* run against the servers that KINDRED_REDIS_8 and KINDRED_VALKEY_9 name. The
+folder of each must have it under the name redis-server, too."""
 
 import os
 import pathlib
 import signal
 from unittest import mock
 
-from kindred import info, run, wait_until
+from kindred import info, peer_binary, run, wait_until
 from live_import import (FAR_MS, Import, Link, assert_equal, fill, full_copies, library, run_all,
                          start_node, start_redis, start_redis_cluster, wait_applied)
 
@@ -208,10 +208,19 @@ def check_a_cluster_can_be_resharded_while_the_import_lags(directory):
     running.wait_for("following", times=3).switch_over().ends(0, "equal; keys compared: 2")
 
 
+def against(server, check):
+    def case(directory):
+        folder = pathlib.Path(peer_binary(f"KINDRED_{server.upper()}")).parent
+        assert (folder / "redis-server").exists(), folder
+        with mock.patch.dict(os.environ, PATH=f"{folder}:{os.defpath}"):
+            check(directory)
+
+    return case
+
+
 def checks_of_newer_servers():
-    folders = filter(None, os.environ.get("KINDRED_NEWER_REDIS", "").split(":"))
-    return {f"test_{name}_{i}": mock.patch.dict(os.environ, PATH=f"{folder}:{os.defpath}")(check)
-            for i, folder in enumerate(folders)
+    return {f"test_{name.removeprefix('check_')}_from_{server}": against(server, check)
+            for server in ("redis_8", "valkey_9")
             for name, check in globals().items() if name.startswith("check_")}
 
 
