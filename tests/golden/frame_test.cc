@@ -12,8 +12,7 @@ class FrameStory : public CommandCluster {
  public:
   static constexpr size_t kPrimary = 0, kClient = 1, kThird = 2;
 
-  explicit FrameStory(const Rules& rules = {}, uint8_t version = kMessageVersion)
-      : CommandCluster({.rules = rules, .peer_version = version}) {
+  explicit FrameStory(const Rules& rules = {}) : CommandCluster({.rules = rules}) {
     for (std::string_view key : {"{k}1", "{k}2", "{k}3"}) Run(kPrimary, {"set", key, "0"});
     arrived.clear();
   }
@@ -151,13 +150,6 @@ TEST(Frames, EachCommandOfALostFrameIsAppliedOnce) {
   story.nodes.Deliver(FrameStory::kPrimary, FrameStory::kThird);
   story.nodes.Crash(FrameStory::kPrimary);
   EXPECT_EQ(story.FinalReplies(), "161");
-}
-
-TEST(Frames, NoneIsSentWhileAMemberRunsTheLastRelease) {
-  FrameStory story({}, kOldestMessageVersion);
-  story.SendAround();
-  EXPECT_EQ(story.FinalReplies(), "111");
-  for (const SmallCluster::Flying& each : story.arrived) EXPECT_TRUE(Unframe(each.message).empty());
 }
 
 }  // namespace

@@ -31,7 +31,6 @@ Settings SettingsOfAServer(const SmallCluster::Options& options) {
   settings.rules.tell_version = false;  // all have the same
   if (options.settles) settings.settle_after_ms = 2000;
   settings.settle_rest_ms = 100;
-  settings.unknown_peer_version = options.peer_version;
   settings.stripes = 4;
   settings.loops = options.loops;
   settings.cache_bytes = 1 << 20;

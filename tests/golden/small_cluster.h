@@ -45,7 +45,6 @@ class SmallCluster {
     bool settles = false;   // nodes let go of what is dead
     const CommandTable* commands = &NodeCommands();
     Rules rules = {};
-    uint8_t peer_version = kMessageVersion;  // that each node takes the others to have
     uint32_t loops = 1;
   };
   SmallCluster(const Options& options, Observer observer);

@@ -88,14 +88,6 @@ TEST(Transaction, AnMsetReadsNothingAndHasOneMessageOfEachKindForEachPrimary) {
   EXPECT_EQ(story.Run(story.kC, {"get", "key39"}), "$3\r\nnew\r\n");
 }
 
-TEST(Transaction, TheLastReleaseIsSentEachShareByItself) {
-  TransactionStory story({.peer_version = kOldestMessageVersion});
-  EXPECT_EQ(story.Await(story.StartOnKeys(story.kB, {"mset"}, 40, "v")), "+OK\r\n");
-  EXPECT_EQ(story.Await(story.StartOnKeys(story.kC, {"del"}, 41)), ":40\r\n");
-  EXPECT_TRUE(story.PartsAt(SIZE_MAX).empty());
-  EXPECT_TRUE(story.Arrived<VerdictFrame>().empty());
-}
-
 // It could bring its key back once that is deleted and collected.
 TEST(Transaction, NoShareOutlivesItsCommit) {
   for (const bool has_rule : {true, false}) {

@@ -4,13 +4,9 @@
     python3 topology.py 20000     each design must show 0 wrong; then each rule is left out, and
                                   what comes of it is caught
 
-Choosing the successor of one topology (src/engine/cluster/topology_key.h). Five members are upgraded
-one by one, and each learns at its own time that all are. Old ones write a key, and new ones vote.
+Choosing the successor of one topology (src/engine/cluster/successor_vote.h), among five members.
   V1  A majority of all members chooses, not of those that answer.
-  V2  The vote needs nobody else. With the key, two dead nodes block every change.
-  V3  While the key is in use, a new node proposes what stands there.
-  V4  It retires the key only after a read that began when all were upgraded, and found nothing.
-  V5  It votes even then. Else it conflicts with a node that has retired the key.
+  V2  A proposer takes over the latest topology that one of its voters has accepted.
 
 Replacing a replica (src/engine/cluster/members_join.cc). One key is on nodes 0, 1 and 2. Node 3 takes
 the place of node 2, which was only cut off. Node 4 holds nothing. All learn of it late, or never.
@@ -23,28 +19,16 @@ import random
 from checking import check
 
 MEMBERS = range(5)
-KEY_REPLICAS = {0, 1, 2}
 
 
 class Choice:
     def __init__(self, rnd: random.Random, without: str | None) -> None:
         self.rnd, self.without = rnd, without
-        self.upgraded = set(rnd.sample(MEMBERS, rnd.randint(3, 5)))
-        self.retired: set[int] = set()
-        self.key: int | None = None  # a topology is named by the node that has planned it
         self.promised = dict.fromkeys(MEMBERS, 0)
         self.accepted: dict[int, tuple[int, int]] = {}
         self.rounds: dict[int, tuple[int, int]] = {}  # by proposer: the ballot, and the topology
         self.ballot = 0
         self.installed: set[int] = set()
-
-    def upgrade(self, node: int, _: set[int]) -> None:
-        self.upgraded.add(node)
-
-    def retire(self, node: int, up: set[int]) -> None:
-        is_empty = len(up & KEY_REPLICAS) >= 2 and self.key is None
-        if len(self.upgraded) == len(MEMBERS) and (is_empty or self.without == "V4"):
-            self.retired.add(node)
 
     def willing(self, ballot: int, up: set[int]) -> tuple[list[int], bool]:
         nodes = [node for node in up if self.promised[node] <= ballot]
@@ -52,19 +36,13 @@ class Choice:
         return nodes, 2 * len(nodes) > len(up if self.without == "V1" else MEMBERS)
 
     def propose(self, node: int, up: set[int]) -> None:
-        wish, is_old = node, node not in self.upgraded
-        if is_old or self.without == "V2" or (node not in self.retired and self.without != "V3"):
-            if len(up & KEY_REPLICAS) < 2:
-                return
-            wish = self.key = node if self.key is None else self.key
-            if is_old or self.without == "V5":
-                self.installed.add(wish)
-                return
+        """A topology is named by the node that has planned it."""
         self.ballot += 1
         nodes, suffice = self.willing(self.ballot, up)
         if suffice:
             earlier = [self.accepted[each] for each in nodes if each in self.accepted]
-            self.rounds[node] = self.ballot, max(earlier, default=(0, wish))[1]
+            wish = max(earlier)[1] if earlier and self.without != "V2" else node
+            self.rounds[node] = self.ballot, wish
 
     def accept(self, node: int, up: set[int]) -> None:
         if proposal := self.rounds.pop(node, None):
@@ -74,14 +52,13 @@ class Choice:
                 self.installed.add(proposal[1])
 
     def run(self) -> str | None:
-        steps = (self.upgrade, self.retire, self.propose, self.accept)
-        for step in self.rnd.choices(steps, (3, 3, 2, 4), k=self.rnd.randint(1, 50)):
+        steps = (self.propose, self.accept)
+        for step in self.rnd.choices(steps, (1, 2), k=self.rnd.randint(1, 50)):
             step(self.rnd.choice(MEMBERS), {node for node in MEMBERS if self.rnd.random() < 0.6})
-        if 4 in self.retired:  # Nodes 0 and 1 die.
-            self.propose(4, {2, 3, 4})
-            self.accept(4, {2, 3, 4})
-            if not self.installed:
-                return "a majority cannot change the cluster"
+        self.propose(4, {2, 3, 4})  # Nodes 0 and 1 have died.
+        self.accept(4, {2, 3, 4})
+        if not self.installed:
+            return "a majority cannot change the cluster"
         return "an epoch has two topologies" if len(self.installed) > 1 else None
 
 
@@ -141,7 +118,7 @@ class Replacement:
         return self.wrong
 
 
-MODELS = ((Choice, ("V1", "V2", "V3", "V4", "V5")), (Replacement, ("P1", "P2", "P3")))
+MODELS = ((Choice, ("V1", "V2")), (Replacement, ("P1", "P2", "P3")))
 
 if __name__ == "__main__":
     check(MODELS)

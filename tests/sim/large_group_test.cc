@@ -65,7 +65,7 @@ class LargeGroupStory {
   }
 
   static bool HasRecords(const Message& m) {
-    return m.Is<Guarded, Writes, kindred::Tell, Nack, GroupTell, Replicate, Forwarded>();
+    return m.Is<Guarded, kindred::Tell, Nack, GroupTell, Replicate, Forwarded>();
   }
 
   static size_t EncodedBytes(const Message& message) {

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "request/awaited_members.h"
-#include "request/internal_commands.h"
 #include "request/locate.h"
 #include "request/redundancy.h"
 #include "request/stand_ins.h"
@@ -98,58 +97,6 @@ bool DoesAMinorityChoose(const Rules& rules) {
 TEST(Outage, OnlyAMajorityOfAllMembersChooses) {
   EXPECT_FALSE(DoesAMinorityChoose({}));
   EXPECT_TRUE(DoesAMinorityChoose({.member_majority = false}));
-}
-
-void SetVersions(Operator& op, uint8_t version) {
-  for (size_t node : op.AllBut({})) {
-    for (size_t other : op.AllBut({node}))
-      op.world().node(node).shared().cluster().OnPeerVersion(op.IdOf(other), version);
-  }
-  op.Wait(0.1);
-}
-
-// The last old node writes the key, installs its topology, and is not heard of after its upgrade.
-bool IsTheOldChoiceLost(const Rules& rules) {
-  Operator op(2, Operator::Servers(5, rules));
-  SetVersions(op, kOldestMessageVersion);
-  const Topology next = *PlanWeight(op.view(0).topology(), op.IdOf(0), 2);
-  op.world().Command(
-      4, {std::string(SucceedRow().name), "topology", next.Encode()}, {}, 1000,
-      [](const std::string&) {}, kOwnDatabase);
-  op.Wait(0.2);
-  CutOff(op, {4});
-  op.world().node(4).Install(next);
-  SetVersions(op, kMessageVersion);
-  op.Wait(2);
-  op.Change(0, {"weight", op.IdOf(1), "2"});
-  op.Wait(0.1);
-  EXPECT_GE(op.view(0).epoch(), next.epoch());
-  return !op.world().split_epoch().empty();
-}
-
-TEST(Outage, TheVoteHeedsWhatAnOldNodeHasChosen) {
-  EXPECT_FALSE(IsTheOldChoiceLost({}));
-  EXPECT_TRUE(IsTheOldChoiceLost({.key_before_vote = false}));
-}
-
-TEST(Outage, AfterAnUpgradeNoTwoNodesOfFiveBlockAChange) {
-  Operator op(3, Operator::Servers(5));
-  SetVersions(op, kOldestMessageVersion);
-  SetVersions(op, kMessageVersion);
-  op.Wait(2);
-  std::string record_key;
-  const Topology topology = op.view(0).topology();
-  const auto replicas =
-      topology.ReplicasOf(LocateKey(topology, kTopologyKey, kOwnDatabase, &record_key));
-  Nodes left = op.AllBut({});
-  Kill(op, left);
-  std::erase_if(left, [&](size_t node) {
-    return std::ranges::count(replicas.first(2), *topology.IndexOf(op.IdOf(node))) > 0;
-  });
-  Start(op, left);
-  op.Wait(1);
-  EXPECT_EQ(op.Change(left[0], {"weight", op.IdOf(left[1]), "2"}), "");
-  EXPECT_TRUE(EndsMoving(op, left[0]));
 }
 
 // --- replacing

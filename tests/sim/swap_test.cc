@@ -1,6 +1,5 @@
 #include <gtest/gtest.h>
 
-#include "request/internal_commands.h"
 #include "tests/sim/world.h"
 #include "topology/planner.h"
 
@@ -31,19 +30,20 @@ TEST(Swap, WhatWasAgreedOnIsInstalledThoughNobodyRunsItAnyMore) {
   for (size_t node = 0; node < world.size(); ++node) EXPECT_EQ(TopologyAt(world, node), next);
 }
 
-TEST(Swap, SoIsWhatANodeOfTheLastReleaseHasWrittenToTheKey) {
+// A node of 0.3.0 may write the key before it votes, and then proposes what stands there.
+TEST(Swap, TheKeyOfTheLastReleaseKeepsTheFirstSuccessor) {
   WorldOptions calm;
-  calm.calm = calm.versions = true;
+  calm.calm = true;
   World world(1, calm);
-  for (size_t node = 0; node < world.size(); ++node)
-    world.node(node).shared().cluster().OnPeerVersion(world.node((node + 1) % world.size()).id(),
-                                                      kOldestMessageVersion);
-  const Topology next = PlanSwap(TopologyAt(world, 0), 0, 1);
-  world.Command(
-      0, {std::string(SucceedRow().name), "topology", next.Encode()}, {}, 300,
-      [](const std::string&) {}, kOwnDatabase);
-  HealAndWait(world);
-  for (size_t node = 0; node < world.size(); ++node) EXPECT_EQ(TopologyAt(world, node), next);
+  const std::string first = PlanSwap(TopologyAt(world, 0), 0, 1).Encode();
+  for (const std::string& next : {first, PlanSwap(TopologyAt(world, 0), 0, 2).Encode()}) {
+    std::string stands;
+    world.Command(
+        0, {"_succeed", "topology", next}, {}, 300,
+        [&](const std::string& reply) { stands = reply; }, kOwnDatabase);
+    HealAndWait(world);
+    EXPECT_TRUE(stands.ends_with(first + "\r\n"));
+  }
 }
 
 TEST(Swap, AllNodesHaveItWhenItIsAnsweredAndAgreeInTheEndWhateverFails) {

@@ -27,7 +27,6 @@ inline constexpr RuleName kRuleNames[] = {
     {"RecoverFromAll", &Rules::recover_from_all},
     {"RefuseGivenUp", &Rules::refuse_given_up},
     {"MemberMajority", &Rules::member_majority},
-    {"KeyBeforeVote", &Rules::key_before_vote},
     {"RedealReplaced", &Rules::redeal_replaced},
     {"OutwaitLeases", &Rules::outwait_leases},
     {"AwaitSources", &Rules::await_sources},

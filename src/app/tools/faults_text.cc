@@ -31,8 +31,6 @@ std::string RemovalText(const DeadNodeFacts& facts) {
   if (facts.members - facts.others_down <= facts.replicas) {
     return fmt::format("It is not removed, as fewer than {} nodes would remain.", facts.replicas);
   }
-  if (facts.is_mixed && facts.others_down > 0)
-    return "During an upgrade, it is not removed while another node is down.";
   if (after_s.size() < majority) {
     return "It is not removed, as remove-dead-after is not set on a majority of the nodes.";
   }
@@ -93,12 +91,10 @@ std::string HealingText(const std::vector<DeadNodeFacts>& dead, const std::strin
   for (const DeadNodeFacts& node : dead) {
     if (!node.keys_have_majority || !node.has_voters) continue;
     const std::string id = node.id.substr(0, kShortIdDigits);
-    if (!node.is_mixed || node.others_down == 0)
-      replace += fmt::format("    kindred server --dir new-{1} --join {0} --replace {1}\n",
-                             peer_address, id);
+    replace += fmt::format("    kindred server --dir new-{1} --join {0} --replace {1}\n",
+                           peer_address, id);
     if (node.members - node.others_down > node.replicas) leave += " " + id;
-    if (!node.is_mixed && !node.is_given_up)
-      give_up += fmt::format("    kindred give-up {} {}\n", address, id);
+    if (!node.is_given_up) give_up += fmt::format("    kindred give-up {} {}\n", address, id);
   }
   std::string text;
   if (!replace.empty())

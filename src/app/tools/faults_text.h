@@ -20,7 +20,6 @@ struct DeadNodeFacts {
   std::vector<int64_t> remove_after_s;
   bool keys_have_majority = true;  // those of this node
   bool is_given_up = false;
-  bool is_mixed = false;   // some member runs release 0.2.0
   bool has_voters = true;  // a majority of the members is up
 };
 

@@ -23,8 +23,7 @@ namespace {
 
 constexpr int kStatusTimeoutMs = 2000;
 constexpr int64_t kSlots = 16384;
-constexpr int64_t kMajoritiesProtocol = 30;  // see message/message_version.h
-constexpr int64_t kDeadMinS = 10;            // who is back sooner was not missed
+constexpr int64_t kDeadMinS = 10;  // who is back sooner was not missed
 
 struct NodeRow : Member {
   bool writes = true;                          // its disk takes them
@@ -60,7 +59,6 @@ struct ClusterStatus {
   int64_t replicas = 0;  // of a key
   bool is_moving = false;
   bool is_recovering = false;
-  bool is_mixed = false;               // some member runs release 0.2.0
   std::set<std::string> awaited;       // by the change in progress
   int64_t blocked_by_move = 0;         // vnodes
   std::set<std::string> broken_links;  // as INFO tells them
@@ -209,7 +207,6 @@ absl::StatusOr<ClusterStatus> AskCluster(const HostAndPort& address,
   status.is_moving = NumberOf(*info, "moving") != 0;
   status.is_recovering = NumberOf(*info, "recovering") != 0;
   status.blocked_by_move = NumberOf(*info, "vnodes_blocked_by_move");
-  status.is_mixed = NumberOf(*info, "cluster_peer_protocol") < kMajoritiesProtocol;
   const std::set<std::string> given_up = IdsIn(FieldOf(*info, "given_up_nodes"));
   const auto members = AskForMembers(*face);
   if (!members.ok()) return members.status();
@@ -282,7 +279,6 @@ DeadNodeFacts FactsOfDead(const NodeRow& dead, const ClusterStatus& status) {
   facts.members = static_cast<int64_t>(status.nodes.size());
   facts.replicas = status.replicas;
   facts.is_given_up = dead.is_given_up;
-  facts.is_mixed = status.is_mixed;
   facts.keys_have_majority = status.slots_without_majority == 0 || dead.keys_have_majority;
   for (const NodeRow& node : status.nodes) {
     if (&node == &dead) continue;

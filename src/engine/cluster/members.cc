@@ -11,10 +11,7 @@
 namespace kindred {
 
 Members::Members(const Deps& deps, DisplacedKeys& displaced_keys, std::string_view stored_vote)
-    : deps_(deps),
-      displaced_keys_(displaced_keys),
-      vote_(deps.store, deps.cluster, stored_vote),
-      key_(deps.settings, deps.store, deps.router, *deps.cluster.view()) {}
+    : deps_(deps), displaced_keys_(displaced_keys), vote_(deps.store, deps.cluster, stored_vote) {}
 
 // --- heartbeats
 
@@ -104,9 +101,7 @@ void Members::OnTick(const Turn& turn) {
   if (is_news || turn.now_ms >= next_heartbeat_ms_) {
     next_heartbeat_ms_ = turn.now_ms + deps_.settings.heartbeat_ms;
     TellMembers(HeartbeatOf<Heartbeat>(++last_id_, turn.now_ms, turn), turn);
-    if (turn.loop == 0 && turn.view->has_disk_trouble(kSelf) &&
-        turn.view->peer_version() >= kFramesVersion)
-      TellMembers(DiskTrouble(), turn);
+    if (turn.loop == 0 && turn.view->has_disk_trouble(kSelf)) TellMembers(DiskTrouble(), turn);
   }
   if (turn.loop == 0 && deps_.clock.TakeGuardedSent()) {
     const DecidedNews news{deps_.clock.decided(deps_.store.durable())};
@@ -117,7 +112,6 @@ void Members::OnTick(const Turn& turn) {
   }
   if (running_.has_value() && turn.now_ms >= running_->deadline_ms) TimeOut(turn);
   if (deferred_.has_value()) Adopt(*std::exchange(deferred_, std::nullopt), turn);
-  if (turn.loop == 0) key_.OnTick(turn);
   vote_.OnTick(turn);
   if (running_.has_value() && running_->install_at_ms != 0) GoOn(turn);
   TickRequested(turn);

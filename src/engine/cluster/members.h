@@ -31,7 +31,6 @@
 
 #include "cluster/displaced_keys.h"
 #include "cluster/successor_vote.h"
-#include "cluster/topology_key.h"
 #include "message/broadcast_messages.h"
 #include "primary/primaries.h"
 #include "replica/hints.h"
@@ -40,7 +39,6 @@
 #include "request/request.h"
 #include "request/settings.h"
 #include "rollback/rollback_guard.h"
-#include "routing/router.h"
 #include "state/cluster_state.h"
 #include "state/cluster_time.h"
 #include "state/current_roster.h"
@@ -73,7 +71,6 @@ class Members {
     CurrentRoster& roster;
     RequestedChange& requested_change;
     RollbackGuard& guard;
-    Router& router;
   };
   Members(const Deps& deps, DisplacedKeys& displaced_keys, std::string_view stored_vote);
 
@@ -137,7 +134,6 @@ class Members {
     Peer passed_to = kSelf;  // the runner of the join
     bool is_own = false;     // none: a client of this node wants it,
     bool is_nobody = false;  // or nobody has asked
-    uint8_t version = 0;     // of the asker's peer protocol
   };
   // The change that this node runs.
   struct Running {
@@ -201,7 +197,6 @@ class Members {
   // at once.
   void Agree(const Turn& turn);
   SuccessorVote::Voters VotersOfRunning(const ClusterView& view) const;
-  void VoteOn(const Topology& next, const Turn& turn);
   void OnAgreed(const std::optional<Topology>& stands, const Turn& turn);
   void FinishSwap(const Topology& next, const Turn& turn);
   void BeginPause(const Turn& turn);
@@ -236,7 +231,6 @@ class Members {
   const Deps deps_;
   DisplacedKeys& displaced_keys_;
   SuccessorVote vote_;
-  TopologyKey key_;
   std::optional<Topology> deferred_;       // by Adopt
   std::map<Peer, uint64_t> heartbeat_ms_;  // when each has last sent one
   struct Blocked {

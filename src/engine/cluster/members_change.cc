@@ -148,22 +148,6 @@ void Members::TimeOut(const Turn& turn) {
   EndJoin({.why = std::move(why), .is_transient = true, .is_unknown = true}, turn);
 }
 
-void Members::Agree(const Turn& turn) {
-  Running& change = *running_;
-  change.is_proposed = true;
-  // In these cases the key has no majority, and release 0.2.0 does without it, too.
-  const bool lacks_key =
-      !change.survivors.empty() || (!change.gone.empty() && turn.view->replicas() <= 2);
-  if (lacks_key || !key_.IsInUse(*turn.view)) return VoteOn(change.next, turn);
-  const auto hear = [this, id = change.id](const auto& stands, const Turn& then) {
-    if (!running_.has_value() || running_->id != id) return;
-    if (then.view->epoch() != running_->from_epoch) return OnAgreed(then.topology(), then);
-    const bool succeeds = stands.has_value() && stands->epoch() == running_->next.epoch();
-    succeeds ? VoteOn(*stands, then) : OnAgreed({}, then);
-  };
-  key_.Write(change.next, hear, turn);
-}
-
 SuccessorVote::Voters Members::VotersOfRunning(const ClusterView& view) const {
   if (!running_->survivors.empty()) return {running_->survivors, running_->survivors.size()};
   std::set<Peer> voters = TopologyVoters(view);
@@ -176,7 +160,9 @@ SuccessorVote::Voters Members::VotersOfRunning(const ClusterView& view) const {
   return {voters, voters.size() / 2 + 1};
 }
 
-void Members::VoteOn(const Topology& next, const Turn& turn) {
+void Members::Agree(const Turn& turn) {
+  running_->is_proposed = true;
+  const Topology& next = running_->next;
   if (turn.view->epoch() != running_->from_epoch) return OnAgreed(turn.topology(), turn);
   const bool cancels = running_->survivors.empty() && turn.topology().is_moving() &&
                        !next.is_moving() && PlanMoved(turn.topology()) != next;
@@ -210,8 +196,6 @@ void Members::OnAgreed(const std::optional<Topology>& stands, const Turn& turn) 
 void Members::OnSecond(const Turn& turn) {
   const ClusterView& view = *turn.view;
   if (view.is_alone() || running_.has_value() || view.topology().is_moving()) return;
-  if (RunnerOf(view) == kSelf || view.peer_version() >= kMajoritiesVersion)
-    key_.Look([this](const auto& stands, const Turn& then) { FinishSwap(*stands, then); }, turn);
   const std::optional<Topology> accepted = vote_.Accepted(view);
   if (accepted.has_value() && std::exchange(undecided_epoch_, view.epoch()) == view.epoch())
     FinishSwap(*accepted, turn);

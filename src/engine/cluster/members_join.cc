@@ -72,24 +72,20 @@ Peer Members::RunnerOf(const ClusterView& view) {
 void Members::AnswerJoin(const Joiner& joiner, ChangeFailure failure, const Turn& turn) {
   if (joiner.is_nobody) return;
   if (joiner.is_own) return EndOwnChange(failure.Text());
-  const bool is_typed =
-      std::min(joiner.version, turn.view->peer_version()) >= kTypedFailuresVersion;
-  if (is_typed && !failure.why.empty()) {
+  if (!failure.why.empty()) {
     return turn.out->answers.push_back({joiner.link, deps_.store.last_sequence(),
                                         ChangeFailed{joiner.ask_id, std::move(failure)}});
   }
-  JoinTell tell{joiner.ask_id, failure.Text(), {}, {}};
-  if (tell.error.empty()) {
-    tell.topology = deps_.cluster.view()->topology().Encode();
-    tell.roster = deps_.roster.snapshot().roster->Encode();
-  }
+  JoinTell tell{joiner.ask_id,
+                {},
+                deps_.cluster.view()->topology().Encode(),
+                deps_.roster.snapshot().roster->Encode()};
   turn.out->answers.push_back({joiner.link, deps_.store.last_sequence(), std::move(tell)});
 }
 
 void Members::OnMessage(Peer from, LinkId link, JoinAsk message, const Turn& turn) {
   const Peer runner = RunnerOf(*turn.view);
-  const Joiner joiner{
-      .link = link, .ask_id = message.id, .passed_to = runner, .version = message.version};
+  const Joiner joiner{.link = link, .ask_id = message.id, .passed_to = runner};
   // A node to which others forward a join belongs to their cluster, though it may not know that
   // yet. It must not admit the joiner to a cluster of its own.
   const bool is_joiner = deps_.cluster.IdOf(from) == message.node.id;
@@ -205,9 +201,7 @@ void Members::GoOn(const Turn& turn) {
   if (running_->install_at_ms == 0)
     running_->install_at_ms = turn.now_ms + Leases::AllEndedMs(turn.topology().HasSites());
   if (turn.now_ms < running_->install_at_ms) return;
-  // A member of release 0.2.0 gives leases again after a while, and does not outwait them (Adopt).
-  if (turn.view->peer_version() >= kMajoritiesVersion)
-    running_->deadline_ms += kVoteOnReplacementMs;
+  running_->deadline_ms += kVoteOnReplacementMs;
   BeginAgreeing(turn);
   GoOnWithChange(turn);
 }

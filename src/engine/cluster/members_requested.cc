@@ -8,7 +8,6 @@
 #include "cluster/members.h"
 #include "fmt/format.h"
 #include "request/awaited_members.h"
-#include "request/redundancy.h"
 #include "store/keys.h"
 #include "topology/moves.h"
 #include "topology/planner.h"
@@ -147,7 +146,7 @@ void Members::EndOwnChange(std::string error) {
 
 void Members::OnMessage(Peer from, LinkId link, ChangeAsk message, const Turn& turn) {
   if (!turn.view->IsMember(from)) return;
-  const Joiner asker{.link = link, .ask_id = message.id, .version = turn.view->peer_version()};
+  const Joiner asker{.link = link, .ask_id = message.id};
   if (RunnerOf(*turn.view) != kSelf) {
     return AnswerJoin(asker, ChangeFailure::Transient("not all members can be reached"), turn);
   }
@@ -230,11 +229,6 @@ absl::StatusOr<Topology> Members::PlanMovesTo(const Topology& target,
         "a change of the cluster needs a majority of the members. Nothing was changed: "
         "start the nodes that are down ({}), or see kindred recover if they are lost for good",
         ShortIdsOf(view, awaited)));
-  }
-  if (key_.IsInUse(view) && LastingRedundancyOf(view).without_majority > 0) {
-    return absl::FailedPreconditionError(
-        "during an upgrade, a change of the cluster needs a majority of the replicas of every "
-        "vnode; start the nodes that are down, or see kindred recover");
   }
   return PlanMoves(view.topology(), *possible);
 }

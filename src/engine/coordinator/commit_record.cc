@@ -85,7 +85,7 @@ void CommitRecord::Commit(Keys keys, const Job& terms, const Then& then, const T
   std::vector<uint64_t> excused;
   const bool is_steady = epoch_ == view.dealt_epoch() && !view.topology().is_moving() &&
                          terms.commands->located_by == view.topology().colocation().digest();
-  if (!view.are_all_alive() && is_steady && view.peer_version() >= kMajoritiesVersion) {
+  if (!view.are_all_alive() && is_steady) {
     const std::set<Peer> replicas = ReplicasOfAll(keys, view);
     for (const Peer peer : view.members()) {
       const bool is_awaited = replicas.contains(peer) && parts_.settings.rules.await_share_replicas;

@@ -179,7 +179,7 @@ void Keyspace::Scan(Job& job, const Turn& turn) {
   if (job.open.empty()) return FinishScan(job, turn);
   job.known = job.until;
   ScanAsk ask{job.step, job.db, job.from, job.until, job.page_entries};
-  if (turn.view->peer_version() >= kScanVnodesVersion) ask.vnodes = job.vnodes;
+  ask.vnodes = job.vnodes;
   for (Peer peer : job.open) {
     if (peer == kSelf) {
       OnScanAsk(kOwnJob, ask, turn);

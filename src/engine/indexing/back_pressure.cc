@@ -44,7 +44,6 @@ void BackPressure::Tell(bool is_behind, const Turn& turn) {
   if (is_behind == was_behind && !runs_out) return;
   const IndexerNews news{is_behind};
   OnNews(kSelf, news, turn.now_ms);
-  if (turn.view->peer_version() < kSearchVersion) return;
   for (Peer peer : turn.view->members()) {
     if (peer != kSelf && turn.view->link_up(peer))
       turn.out->sends.push_back({peer, turn.loop, news});

@@ -48,7 +48,7 @@ void HintHolders::OnTick(const Turn& turn) {
   const ClusterView& view = *turn.view;
   if (settings_.settle_after_ms == 0) return;
   std::lock_guard lock(mutex_);
-  if (view.peer_version() < kMajoritiesVersion || StandIns::AreAllEligible(view)) {
+  if (StandIns::AreAllEligible(view)) {
     if (std::exchange(epoch_, 0) != 0) StoreLocked();
     return;
   }

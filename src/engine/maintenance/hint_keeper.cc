@@ -34,7 +34,8 @@ void HintKeeper::OnHint(LinkId link, const Hint& hint, const Turn& turn) {
   const bool is_dead = newest.dot.time <= deps_.flushes.flushed(DbOf(hint.key));
   std::optional<uint64_t> after;
   const uint32_t vnode = turn.view->VnodeOfRecordKey(hint.key);
-  // During an upgrade any node stands in, until it has told for which vnodes it does.
+  // A node of 0.3.0 may ask any node to stand in (message/message_version.h). That one does so
+  // only until it has told for which vnodes it does.
   const bool is_eligible = StandIns::AreAllEligible(*turn.view) ||
                            StandIns::Eligible(*turn.view, vnode).Has(kSelf) ||
                            !deps_.settings.rules.fixed_stand_ins;

@@ -238,11 +238,11 @@ constexpr bool IsForMembers = requires(M m) {
   m.of_epoch;
 }
 || requires(M m) { m.at_epoch; }
-|| std::is_same_v<M, Ack> || std::is_same_v<M, Acks> || std::is_same_v<M, AckFrame> ||
-    std::is_same_v<M, Tell> || std::is_same_v<M, TellFrame> || std::is_same_v<M, StepTell> ||
-    std::is_same_v<M, Prepared> || std::is_same_v<M, SnapshotFreeze> ||
-    std::is_same_v<M, SnapshotRead> || std::is_same_v<M, GroupAsk> ||
-    std::is_same_v<M, GroupTell> || std::is_same_v<M, HistoryAsk> || std::is_same_v<M, HistoryTell>;
+|| std::is_same_v<M, Ack> || std::is_same_v<M, AckFrame> || std::is_same_v<M, Tell> ||
+    std::is_same_v<M, TellFrame> || std::is_same_v<M, StepTell> || std::is_same_v<M, Prepared> ||
+    std::is_same_v<M, SnapshotFreeze> || std::is_same_v<M, SnapshotRead> ||
+    std::is_same_v<M, GroupAsk> || std::is_same_v<M, GroupTell> || std::is_same_v<M, HistoryAsk> ||
+    std::is_same_v<M, HistoryTell>;
 
 // What names the epoch of another replica set than this node knows is not answered: whichever of
 // the two nodes knows the older one hears of the newer. If it is the asker he begins anew, else his
@@ -314,13 +314,7 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
               WithPrimary(m.id, [&](Primary& primary) { primary.OnPrepared(from, m, turn); });
             },
             [&](Hint& m) { hint_keeper_.OnHint(link, m, turn); },
-            [&](Writes& m) {
-              for (Guarded& write : m.writes) Dispatch(from, link, std::move(write), turn);
-            },
             [&](Ack& m) { OnAck(from, m, turn); },
-            [&](Acks& m) {
-              for (uint64_t id : m.ids) OnAck(from, {id, m.standing, m.heard}, turn);
-            },
             [&](Nack& m) { OnNack(from, m, turn); },
             [&](Forward& m) { coordinator_.OnForward(from, link, m, std::nullopt, turn); },
             [&](Relayed<Forward>& m) { coordinator_.OnForward(from, link, m.message, m.to, turn); },
@@ -417,6 +411,7 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
                                         : publisher_.OnPublished(from, m, turn.out);
             },
             [&](KeysChanged& m) { turn.out->changed.push_back(std::move(m)); },
+            []<size_t kType>(Retired<kType>&) {},
             [&](auto& m) { members_.OnMessage(from, link, std::move(m), turn); },
         },
         message);

@@ -114,7 +114,7 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
       members_(
           {shared.settings(), shared.store(), shared.stripes(), shared.primaries(), shared.clock(),
            shared.cluster(), shared.time(), shared.leases(), shared.hints(), shared.flushes(),
-           shared.decisions(), shared.roster(), shared.requested_change(), shared.guard(), router_},
+           shared.decisions(), shared.roster(), shared.requested_change(), shared.guard()},
           displaced_keys_, shared.stored_vote()),
       seeker_({shared.store(), shared.cluster(), shared.guard(), members_}, seed),
       gossiper_({shared.stripes(), shared.cluster(), shared.disk(), shared.changes(),

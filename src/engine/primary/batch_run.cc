@@ -87,8 +87,8 @@ void BatchRun::RunOne(Operation& operation) {
 // A marker overtakes nothing. That will not do where a read has met an undecided version; nor where
 // another node's run of the same script, with other discovered keys, has to lose to this one.
 void BatchRun::OnRan(Operation& operation) {
-  has_retry_ = has_retry_ || operation.job.once.second ||
-               (operation.job.attempt.is_retry && parts_.node.settings.rules.record_retries);
+  has_retry_ =
+      has_retry_ || (operation.job.attempt.is_retry && parts_.node.settings.rules.record_retries);
   const std::span<const size_t> touched = drafts_.touched();
   const std::span<const size_t> declared = touched.first(operation.job.commands->keys.size());
   const auto is_changed = [this](size_t place) { return drafts_[place].changed(); };

@@ -154,7 +154,7 @@ void FrameSender::Send(OpenFrame& frame, const Turn& turn) {
   for (const auto& [peer, standing] : frame.receivers) {
     WriteFrame part = PartFor(peer, frame);
     part.standing = standing;
-    turn.SendFrame(peer, frame.sent->lane, std::move(part));
+    turn.out->sends.push_back({peer, frame.sent->lane, std::move(part)});
   }
   frame.sent = nullptr;
   frame.entries.clear();

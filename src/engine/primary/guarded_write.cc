@@ -183,7 +183,7 @@ void GuardedWrite::TellReplicas(const std::vector<Dot>& concluded, const Turn& t
   for (Peer peer : turn.view->ReachableOf(replicas())) {
     if (peer == kSelf) continue;
     GroupDecided decided{first.key, first.dot, concluded};
-    if (kept_ && turn.view->peer_version() >= kFramesVersion) {
+    if (kept_) {
       VerdictFrameFor(peer, lane, turn.out).shares.push_back(std::move(decided));
     } else {
       turn.out->sends.push_back({peer, lane, std::move(decided)});

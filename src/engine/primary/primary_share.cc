@@ -141,9 +141,7 @@ bool Primary::GivesWay(const Commands& share, const CachedRecords& entries,
       return false;
     // It cannot be decided, so a restart would only meet it again. OnInDoubt ends the wait.
     if (!HasLiveMajority(view.VnodeOfRecordKey(other), view)) return false;
-    // The large transactions of 0.2.0 take their keys in no order, and wait for all later ones.
-    if (!IsOfQueueing(other)) return IsEarlier(other, share.decision);
-    return IsOfQueueing(share.decision) && !share.Queues();
+    return !share.Queues() || !IsOfQueueing(other);
   };
   const auto is_of_rival = [&](const Operation& other) {
     return is_rival(other.job.commands->decision);

@@ -30,9 +30,7 @@ std::set<Peer> MissingVoters(const ClusterView& view, absl::FunctionRef<bool(Pee
   return missing;
 }
 
-bool ReplacingNeedsAll(const ClusterView& view) {
-  return view.replicas() <= 2 || view.peer_version() < kMajoritiesVersion;
-}
+bool ReplacingNeedsAll(const ClusterView& view) { return view.replicas() <= 2; }
 
 }  // namespace
 
@@ -70,16 +68,13 @@ std::string WhyNotToReplace(const ClusterView& view, Peer lost) {
       AwaitedToReplace(view, lost, [&](Peer peer) { return view.link_up(peer); });
   if (awaited.empty()) return {};
   const char* reason = "no majority is left without them; see kindred recover if they are lost";
-  if (ReplacingNeedsAll(view)) reason = "until all members are upgraded, all others are needed";
-  if (view.replicas() <= 2) reason = "with fewer than 3 replicas all other members are needed";
+  if (ReplacingNeedsAll(view)) reason = "with fewer than 3 replicas all other members are needed";
   return fmt::format(
       "the cluster cannot do without node {} while others are down or filling ({}): {}",
       ShortIdsOf(view, {lost}), ShortIdsOf(view, awaited), reason);
 }
 
 std::string WhyNotToGiveUp(const ClusterView& view, Peer lost) {
-  if (view.peer_version() < kMajoritiesVersion)
-    return "a node can be given up only when all members are upgraded; replace or remove it";
   return lost == kSelf || IsMemberUp(view, lost) ? "that node is alive; have it leave instead" : "";
 }
 

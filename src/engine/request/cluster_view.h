@@ -60,10 +60,9 @@ class ClusterView {
   }
   bool gone(Peer peer) const { return peer < states_.size() && states_[peer].gone; }
   bool stands_aside(Peer peer) const { return peer < states_.size() && states_[peer].stands_aside; }
-  // Its disk is full or has failed. A node of 0.2.0 does not tell that from a start or a shutdown.
+  // Its disk is full or has failed.
   bool has_disk_trouble(Peer peer) const {
-    return refuses_writes(peer) &&
-           (states_[peer].has_disk_trouble || peer_version_ < kFramesVersion);
+    return refuses_writes(peer) && states_[peer].has_disk_trouble;
   }
   bool refuses_writes(Peer peer) const {
     return peer < states_.size() && states_[peer].refuses_writes;

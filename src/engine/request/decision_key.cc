@@ -48,14 +48,6 @@ bool IsOfQueueing(std::string_view decision) {
   return numbers.has_value() && (*numbers)[1] == kSinceOfQueueing;
 }
 
-bool IsEarlier(std::string_view decision, std::string_view other) {
-  const auto mine = SplitRecordKey(decision), its = SplitRecordKey(other);
-  const auto a = mine.has_value() ? NumbersOf(mine->key) : std::nullopt;
-  const auto b = its.has_value() ? NumbersOf(its->key) : std::nullopt;
-  return a.has_value() && b.has_value() &&
-         std::pair((*a)[1], (*a)[2]) < std::pair((*b)[1], (*b)[2]);
-}
-
 std::string DoneExcusing(uint64_t epoch, std::span<const uint64_t> members) {
   std::string value = members.empty() ? "done" : fmt::format("done {:x}: ", epoch);
   for (const uint64_t member : members) value += fmt::format("{:x} ", member);

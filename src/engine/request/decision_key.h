@@ -13,18 +13,16 @@
 namespace kindred {
 
 // A decision's key is unlike any other. It tells until when "done" can be written there, by the
-// cluster's time, and when the transaction began: `since` is a time that the actor has named, which
-// stays the same when it begins anew; `time` is a later one.
+// cluster's time. `since` has the coordinator's actor, and `time` is one that it has named.
 std::string NameOfDecision(uint64_t until_ms, Dot since, uint64_t time);
 uint64_t DecideUntilMs(std::string_view name);  // 0: it is no decision's
 // A large transaction names a later time than usual. Until only the usual time is left its parts
 // may still be on their way, and nobody writes "dropped" for it. `decision` is the record key.
 bool HasExtraTime(std::string_view decision, const Settings& settings, uint64_t time_ms);
-// The `since` of every transaction, except the large and slow ones of release 0.2.0.
+// The `since` of every transaction. A share that release 0.2.0 has left on disk may have another,
+// and has then taken its keys in no order.
 inline constexpr uint64_t kSinceOfQueueing = UINT64_MAX;
 bool IsOfQueueing(std::string_view decision);
-// Of two decisions' record keys: whether the first one's transaction began before the other's.
-bool IsEarlier(std::string_view decision, std::string_view other);
 
 // What a decision holds after a commit. It may *excuse* members, by their NumberOfNode: in that
 // dealt epoch they are no replica of any share, so its collection does not wait for them.

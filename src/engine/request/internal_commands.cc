@@ -195,7 +195,6 @@ const CommandRow& RecordRow() { return kRows[0]; }
 const CommandRow& ChangeRow() { return kRows[1]; }
 const CommandRow& EvictRow() { return kRows[2]; }
 const CommandRow& DecideRow() { return kRows[3]; }
-const CommandRow& SucceedRow() { return kRows[4]; }
 const CommandRow& RosterRow() { return kRows[5]; }
 const CommandRow& ExpireRow() { return kRows[6]; }
 const CommandRow& QueueRow() { return kRows[7]; }

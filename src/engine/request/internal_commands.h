@@ -10,7 +10,8 @@
 //   _decide key what     writes "done", while it can be, or "dropped" if nothing stands there;
 //                        tells what stands (state/decisions.h)
 //   _succeed key topology  writes it unless a later one stands there, or another one of its epoch;
-//                        tells what stands (cluster/members_change.cc)
+//                        tells what stands. Only nodes of 0.3.0 send it, before they vote on a
+//                        topology (message/message_version.h)
 //   _roster key proposal next  a compare-and-set of the roster (request/roster_key.h)
 //   _trim key            removes expired fields of a hash, and stores what its siblings merge to
 //   _reap key page       :1 if no version of the key names that page's tree, or ever will;
@@ -42,8 +43,6 @@ const CommandRow& ChangeRow();
 const CommandRow& EvictRow();
 const CommandRow& ExpireRow();
 const CommandRow& DecideRow();
-const CommandRow& SucceedRow();
-inline constexpr std::string_view kTopologyKey = "topology";  // see cluster/topology_key.h
 const CommandRow& RosterRow();
 
 // Runs _expire, which has to see the expired value that a handler is not shown.

@@ -148,7 +148,6 @@ struct Rules {
   Rule refuse_given_up = true;
   // While members are down (docs/internals/outages.md).
   Rule member_majority = true;     // a majority of all members chooses a topology
-  Rule key_before_vote = true;     // it heeds what release 0.2.0 has chosen
   Rule redeal_replaced = true;     // a replacement ends the requests of earlier epochs
   Rule outwait_leases = true;      // of a replaced node, before its successor's epoch is served
   Rule await_sources = true;       // a node is replaced only if its successor can be filled

@@ -16,8 +16,7 @@ bool IsZoneIsolated(const ClusterView& view, uint32_t vnode, const StandIns& wit
   for (uint16_t node : view.topology().ReplicasOf(vnode))
     zones.insert(view.topology().nodes()[node].zone);
   const auto is_outside = [&](Peer peer) { return view.alive(peer) && view.IsInOtherSite(peer); };
-  return zones.size() >= 3 && view.peer_version() >= kMajoritiesVersion &&
-         std::ranges::none_of(with.replicas, is_outside) &&
+  return zones.size() >= 3 && std::ranges::none_of(with.replicas, is_outside) &&
          std::ranges::none_of(with.others, is_outside);
 }
 
@@ -61,9 +60,8 @@ StandIns StandIns::Of(const ClusterView& view, uint32_t vnode, bool writes, cons
   const size_t others_max =
       writes ? all.away.size() : std::max(kAskedMax, all.replicas.size()) - all.replicas.size();
   const PeerList eligible = Eligible(view, vnode);
-  const bool is_fixed = rules.fixed_stand_ins && view.peer_version() >= kMajoritiesVersion;
   const auto add = [&](Peer peer) {
-    if (writes && is_fixed && !eligible.Has(peer)) return;
+    if (writes && !eligible.Has(peer) && rules.fixed_stand_ins) return;
     const bool may_stand_in = peer == kSelf || (view.alive(peer) && view.link_up(peer));
     const bool is_fit = !replicas.Has(peer) && !view.IsFilling(peer) &&
                         !(writes && (view.refuses_writes(peer) || view.IsLeaving(peer)));

@@ -27,8 +27,6 @@ struct Turn {
   uint64_t DeadlineMs(uint64_t limit_ms) const {
     return now_ms + limit_ms + view->extra_timeout_ms();
   }
-  // As separate messages, until all members know frames.
-  void SendFrame(Peer to, uint32_t lane, Message frame) const;
   // At once if that is this loop.
   void RunOn(uint32_t its_loop, std::function<void(const Turn&)> run) const;
   // By which keys are located.

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <vector>
 
-#include "message/message_version.h"
 #include "replica/stored_entries.h"
 #include "replica/stripe.h"
 #include "request/internal_commands.h"
@@ -11,7 +10,6 @@
 #include "request/part.h"
 #include "resp/failure_text.h"
 #include "resp/reply_parser.h"
-#include "routing/legacy_failures.h"
 #include "script/script_context.h"
 #include "store/keys.h"
 
@@ -138,8 +136,7 @@ Forward ForwardOf(const Job& job, const Turn& turn) {
   forward.context = job.consistency.context;
   forward.decision = commands.decision;
   const size_t kib = commands.reply_bytes_max / 1024 + 1;
-  if (kib <= UINT32_MAX && turn.view->peer_version() >= kReplyLimitVersion)
-    forward.reply_kib_max = static_cast<uint32_t>(kib);
+  if (kib <= UINT32_MAX) forward.reply_kib_max = static_cast<uint32_t>(kib);
   if (commands.part != nullptr) forward.commands.push_back({0, commands.part->Encode()});
   for (const Commands::Command& command : commands.list) {
     Forward::Command& into = forward.commands.emplace_back();
@@ -181,16 +178,13 @@ std::optional<Job> JobOf(const Forward& forward, const CommandTable& table,
   return job;
 }
 
-Message AnswerOf(uint64_t id, JobResult&& result, uint64_t clock, bool is_typed) {
+Message AnswerOf(uint64_t id, JobResult&& result, uint64_t clock) {
   Forwarded answer{id,    result.outcome, std::move(result.reply),
                    clock, result.lookups, result.is_recorded};
-  const bool is_returned = result.outcome == Outcome::kNotHere;
-  if (is_typed && (result.failure || is_returned)) {
-    if (result.failure.reason != FailureReason::kRejected) answer.reply.clear();
-    return ForwardFailed{std::move(answer), result.failure};
-  }
-  if (is_returned) answer.reply = LegacyReturnText(result.failure);
-  return answer;
+  if (result.outcome == Outcome::kDone) return answer;
+  if (!result.failure && result.outcome != Outcome::kNotHere) return answer;
+  if (result.failure.reason != FailureReason::kRejected) answer.reply.clear();
+  return ForwardFailed{std::move(answer), result.failure};
 }
 
 bool IsPlainReply(const CommandRow& row, const Forwarded& answer) {

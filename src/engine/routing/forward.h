@@ -17,8 +17,8 @@ Forward ForwardOf(const Job& job, const Turn& turn);
 std::optional<Job> JobOf(const Forward& forward, const CommandTable& table,
                          const Topology& topology, uint64_t now_ms);
 
-// The answer to the Forward `id`. `is_typed`: its sender knows ForwardFailed.
-Message AnswerOf(uint64_t id, JobResult&& result, uint64_t clock, bool is_typed);
+// The answer to the Forward `id`.
+Message AnswerOf(uint64_t id, JobResult&& result, uint64_t clock);
 
 // The write is done, and its reply has the form that the row gives.
 bool IsPlainReply(const CommandRow& row, const Forwarded& answer);

@@ -81,8 +81,9 @@ void FrameRouter::Close(std::unique_ptr<CommandFrame> open, const Turn& turn) {
   frame.first = {deps_.clock.actor(), deps_.clock.Name(turn.now_ms, count)};
   frame.sent_ms = turn.now_ms;
   if (frame.primary == kSelf) return to_run_.push_back(&frame);
-  turn.SendFrame(frame.primary, turn.loop,
-                 ForwardFrame{frame.id, frame.first, frame.deadline_ms - turn.now_ms, frame.bytes});
+  turn.out->sends.push_back(
+      {frame.primary, turn.loop,
+       ForwardFrame{frame.id, frame.first, frame.deadline_ms - turn.now_ms, frame.bytes}});
 }
 
 // --- at the primary

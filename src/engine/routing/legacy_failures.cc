@@ -61,12 +61,6 @@ Failure FailureOfLegacyAnswer(const Forwarded& answer) {
   return OfLegacyError(answer.reply, answer.outcome == Outcome::kUnknown);
 }
 
-std::string LegacyReturnText(const Failure& failure) {
-  if (failure.reason == FailureReason::kLacksHistory) return std::string(kLegacyLacksHistory);
-  if (failure.reason == FailureReason::kNeedsAllSites) return std::string(kLegacyNeedsAllSites);
-  return failure.epoch == 0 ? "" : std::to_string(failure.epoch);
-}
-
 ChangeFailure ChangeFailureOfLegacyText(std::string_view text) {
   constexpr std::string_view kTryAgain = "; try again";
   const bool is_transient = text.ends_with(kTryAgain);

@@ -46,7 +46,7 @@ void PartSender::Start(const Turn& turn) {
 
 size_t PartSender::LaneOf(uint32_t vnode, const ClusterView& view) const {
   const bool is_final = plan_.step == Part::Step::kPrepare && plan_.decision.empty();
-  if (is_final || plan_.reader != nullptr || view.peer_version() < kFramesVersion) return kAlone;
+  if (is_final || plan_.reader != nullptr) return kAlone;
   if (!view.are_all_alive()) {
     const ReplicaSet& replicas = view.ReplicasOf(vnode);
     const uint32_t need = std::max(terms_.consistency.write.Of(replicas.n()), replicas.Majority());

@@ -3,9 +3,9 @@
 // a few at a time, so that it goes on serving others. Locks are asked for a primary at a time, in
 // the order of the members.
 //
-// A share travels by itself if it is large, if its replicas may be too few, if its part has not run
-// it, and while a member runs 0.2.0. The router then retries it, or tells why it has failed. A
-// share that may have been prepared is never sent again.
+// A share travels by itself if it is large, if its replicas may be too few, or if its part has not
+// run it. The router then retries it, or tells why it has failed. A share that may have been
+// prepared is never sent again.
 //
 // Kept alive by the jobs that are under way; of one loop.
 #ifndef KINDRED_ROUTING_PART_SENDER_H_

@@ -67,9 +67,9 @@ void ReadFrames::EndTurn(const Turn& turn) {
     frame.id = parts_.ids.Next(frame.entries.size());
     frame.sent_ms = turn.now_ms;
     if (turn.view->link_up(frame.primary)) {
-      turn.SendFrame(frame.primary, turn.loop,
-                     AskFrame{KeyReader::FirstQuestion(frame.id), frame.view->dealt_epoch(),
-                              std::move(frame.keys)});
+      turn.out->sends.push_back({frame.primary, turn.loop,
+                                 AskFrame{KeyReader::FirstQuestion(frame.id),
+                                          frame.view->dealt_epoch(), std::move(frame.keys)}});
     }
     sent_.try_emplace(sent_.end(), frame.id, std::move(open_.back()));
   }

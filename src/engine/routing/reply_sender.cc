@@ -6,15 +6,10 @@
 namespace kindred {
 
 void ReplySender::Send(const Address& to, JobResult&& result, const Turn& turn) {
-  const uint8_t version =
-      turn.view->IsMember(to.peer) ? turn.view->peer_version() : kOldestMessageVersion;
   const uint64_t after = result.after > store_.durable() ? result.after : 0;
   const uint64_t clock = result.outcome == Outcome::kNotHere ? clock_.last() : result.group_time;
-  const bool is_done = result.outcome == Outcome::kDone;
-  if (!is_done || result.reply.size() > kFramedBytesMax || version < kFramesVersion) {
-    const bool is_typed = !is_done && version >= kTypedFailuresVersion;
-    return turn.out->answers.push_back(
-        {to.link, after, AnswerOf(to.id, std::move(result), clock, is_typed)});
+  if (result.outcome != Outcome::kDone || result.reply.size() > kFramedBytesMax) {
+    return turn.out->answers.push_back({to.link, after, AnswerOf(to.id, std::move(result), clock)});
   }
   auto frame = std::ranges::find_if(open_, [&](const OpenFrame& each) {
     return each.link == to.link && (each.after == 0) == (after == 0);

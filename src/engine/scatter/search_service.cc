@@ -40,10 +40,7 @@ SearchService::~SearchService() = default;
 uint64_t SearchService::Submit(const Request& request, const Turn& turn) {
   const uint64_t id = parts_.ids.Next();
   SearchCommand command = SearchCommand::Of(request);
-  if (turn.view->peer_version() < kSearchVersion) {
-    ReplyTo(id)(JobResult::Rejected("ERR search is available when all nodes have been upgraded"),
-                turn);
-  } else if (DeletesDocuments(request)) {
+  if (DeletesDocuments(request)) {
     DropWithDocuments(id, command, turn);
   } else if ((request.row->flags & kFlagWrite) != 0) {
     parts_.roster_changes.Submit(id, ChangeOfCatalog(parts_, std::move(command), turn), turn);

@@ -183,7 +183,7 @@ void DeleteFrom(Store& store, Column column, bool (*is_to_go)(std::string_view k
 }
 
 // Release 0.2.0 leaves these entries in place, but does not keep what they promise
-// (maintenance/hint_holders.h, cluster/topology_key.h). Nor does it mark keys for the indexes.
+// (maintenance/hint_holders.h; only 0.3.0 reads the second). Nor does it mark keys for the indexes.
 void ForgetAfterDowngrade(Store& store, uint64_t last_life, Batch* batch) {
   std::string stored;
   if (store.Load(Column::kMeta, kMajoritiesLifeKey, &stored) != Found::kFound ||

@@ -33,7 +33,8 @@
   X(Settle) X(Audience) X(AudienceSeen) X(Publish) X(Published) X(ScriptNews) X(ScriptNewsHeard) \
   X(KeysChanged) X(UseAsk) X(UseTell) X(FoundAsk) X(FoundTell) X(Verdict) X(ChangeAsk) X(Filled) \
   X(Hint) X(GossipAsk) X(GossipTell) X(CleanAsk) X(CleanTell) X(LinkReport) X(Relayed<Forward>) \
-  X(Relayed<Verdict>) X(CatchingUp) X(RemovalVote) X(StepAsk) X(StepTell) X(Writes) X(Acks) \
+  X(Relayed<Verdict>) X(CatchingUp) X(RemovalVote) X(StepAsk) X(StepTell) \
+  X(Retired<65>) X(Retired<66>) \
   X(ReportAsk) X(ReportTell) X(SnapshotFreeze) X(SnapshotRead) X(SnapshotTell) X(SnapshotKeep) \
   X(ClusterVersion) X(GroupAsk) X(GroupTell) X(HistoryAsk) X(HistoryTell) X(RangeRead) \
   X(RangeFrame) X(MarkNews) X(SuccessorAsk) X(SuccessorTell) X(GiveUpAsk) X(GiveUpTell) \

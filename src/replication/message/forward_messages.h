@@ -20,7 +20,7 @@ namespace kindred {
 // A command is run only if no other node has written its keys since it was sent (routing/router.h).
 struct Once {
   uint64_t sent = 0;    // a time of the coordinator's clock from before it was sent; 0: to one only
-  bool second = false;  // another node has it, too; only 0.2.0 sets it
+  bool unused = false;  // only keeps its byte in the message
 };
 
 // Commands on keys of one slot, for their primary, which runs them as one.
@@ -50,7 +50,7 @@ struct Forward {
   std::string decision = {};   // see Guarded
   Attempt attempt = {};        // extension
   bool is_segment = false;     // extension: see Commands
-  uint32_t reply_kib_max = 0;  // likewise, since kReplyLimitVersion; 0: no limit
+  uint32_t reply_kib_max = 0;  // likewise; 0: no limit
 };
 enum class Outcome : uint8_t {
   kDone = 0,     // `reply` is the answer
@@ -60,7 +60,7 @@ enum class Outcome : uint8_t {
   kNotHere = 3,
   kWants = 4,  // nothing was done: a script wants more (`reply`: ScriptWants::Encode)
 };
-// The answer to a Forward. 0.2.0 also tells failures this way, by text (routing/legacy_failures.h).
+// The answer to a Forward. 0.3.0 may tell failures this way, by text (routing/legacy_failures.h).
 struct Forwarded {
   uint64_t id = 0;
   Outcome outcome = Outcome::kDone;

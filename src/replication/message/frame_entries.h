@@ -62,7 +62,7 @@ void AppendTell(size_t index, const Record& record, uint8_t db, uint64_t flushed
 std::optional<size_t> ReadTell(ByteReader& in, Tell::Item* item);
 Tell TellOfEntry(const TellFrame& frame, size_t index, Tell::Item item);
 
-// The adapter for nodes before kFramesVersion: the entries of a frame, each as its own message.
+// The entries of a frame, each as its own message, for those that travel or are answered apart.
 // None if `message` is no frame.
 std::vector<Message> Unframe(const Message& message);
 

@@ -199,7 +199,7 @@ void Fields(auto& io, Is<Verdict> auto& verdict) {
 
 void Fields(auto& io, Is<Once> auto& once) {
   io.Time("sent", once.sent);
-  io.Flag("second", once.second);
+  io.Flag("second", once.unused);
 }
 
 void Fields(auto& io, Is<Forward::Command> auto& command) {
@@ -274,13 +274,6 @@ void Extension(auto& io, Is<Tell> auto& tell) { io.Flag("leased", tell.is_leased
 
 inline bool HasExtension(const Guarded& guarded) { return !guarded.history.empty(); }
 void Extension(auto& io, Is<Guarded> auto& guarded) { io.Blob("history", guarded.history); }
-
-inline bool HasExtension(const Writes& bundle) {
-  return std::ranges::any_of(bundle.writes, [](const Guarded& each) { return HasExtension(each); });
-}
-void Extension(auto& io, Is<Writes> auto& bundle) {
-  for (auto& each : bundle.writes) Extension(io, each);
-}
 
 inline bool HasExtension(const Forward& forward) {
   return !forward.attempt.empty() || forward.is_segment || forward.reply_kib_max != 0;
@@ -658,13 +651,8 @@ void Fields(auto& io, Is<StepTell> auto& tell) {
   io.Maybe("step", tell.step, kAsFields);
 }
 
-void Fields(auto& io, Is<Writes> auto& writes) { io.List("", writes.writes, kAsFields); }
-
-void Fields(auto& io, Is<Acks> auto& acks) {
-  io.List("", acks.ids, kAsNumber);
-  io.Maybe("", acks.standing, kAsFields);
-  io.Flag("heard", acks.heard);
-}
+template <size_t kType>
+void Fields(auto&, const Retired<kType>&) {}
 
 void Fields(auto& io, Is<ReportAsk> auto& ask) {
   io.Id(ask.id);

@@ -4,7 +4,12 @@
 // new version therefore only adds: message types, extensions, and internal commands. The
 // bytes of what exists never change. A node sends what is new only when all members have that
 // version (ClusterView::peer_version).
-// A release has one number: 0.2.0 has 29. A node of an earlier release is refused at the handshake.
+// A release has one number: 0.3.0 has 30. A node of an earlier release is refused at the handshake.
+//
+// A node of 0.3.0 speaks version 29 to a node that it does not know as a member, and to all until
+// it has learned every member's version, at the latest from this node's first ClusterVersion. It
+// then sends the entries of frames one by one, tells failures by text (routing/legacy_failures.h),
+// and uses _succeed (request/internal_commands.h). It understands version 30 all the while.
 #ifndef KINDRED_MESSAGE_MESSAGE_VERSION_H_
 #define KINDRED_MESSAGE_MESSAGE_VERSION_H_
 
@@ -14,17 +19,10 @@
 namespace kindred {
 
 inline constexpr uint8_t kMessageVersion = 30;
-// From this one on, failures are sent as values: ForwardFailed and ChangeFailed.
-inline constexpr uint8_t kTypedFailuresVersion = 30;
-inline constexpr uint8_t kSearchVersion = 30;      // message/search_messages.h
-inline constexpr uint8_t kReplyLimitVersion = 30;  // Forward::reply_kib_max
-inline constexpr uint8_t kScanVnodesVersion = 30;  // ScanAsk::vnodes
-inline constexpr uint8_t kFramesVersion = 30;      // message/frame_messages.h
-// Changes of the cluster, and the collection of tombstones, go on while members are down.
-inline constexpr uint8_t kMajoritiesVersion = 30;
-// The oldest release that this one links with, and its version.
-inline constexpr std::string_view kOldestLinkedRelease = "0.2.0";
-inline constexpr uint8_t kOldestMessageVersion = 29;
+// The oldest release that this one links with, and its version. The commit identifies it, because
+// it prints the same version as the release before it.
+inline constexpr std::string_view kOldestLinkedRelease = "0.3.0 (commit 582d6cf2)";
+inline constexpr uint8_t kOldestMessageVersion = 30;
 
 }  // namespace kindred
 

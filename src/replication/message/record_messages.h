@@ -238,17 +238,9 @@ struct StepTell {
   std::optional<Step> step = {};  // if it does
 };
 
-// Only 0.2.0 sends these two. Each write is taken or refused by itself.
-struct Writes {
-  std::vector<Guarded> writes;
-};
-
-// An Ack for each of the ids.
-struct Acks {
-  std::vector<uint64_t> ids;
-  std::optional<Standing> standing = {};
-  bool heard = false;
-};
+// Keeps the number of a message that no linked release sends. It is ignored.
+template <size_t kType>
+struct Retired {};
 
 KINDRED_MESSAGE_TYPE(Ask, 0);
 KINDRED_MESSAGE_TYPE(Tell, 1);
@@ -265,8 +257,8 @@ KINDRED_MESSAGE_TYPE(Verdict, 50);
 KINDRED_MESSAGE_TYPE(Hint, 53);
 KINDRED_MESSAGE_TYPE(StepAsk, 63);
 KINDRED_MESSAGE_TYPE(StepTell, 64);
-KINDRED_MESSAGE_TYPE(Writes, 65);
-KINDRED_MESSAGE_TYPE(Acks, 66);
+KINDRED_MESSAGE_TYPE(Retired<65>, 65);
+KINDRED_MESSAGE_TYPE(Retired<66>, 66);
 KINDRED_MESSAGE_TYPE(GroupAsk, 74);
 KINDRED_MESSAGE_TYPE(GroupTell, 75);
 

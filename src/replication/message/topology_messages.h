@@ -25,12 +25,12 @@ struct JoinAsk {
   uint64_t id = 0;
   NodeInfo node;
   std::string replaces = {};  // whose place it wants: the beginning of an id; empty: see members.h
-  uint8_t version = 0;        // extension: of the joiner's peer protocol
+  uint8_t version = 0;        // extension: of the joiner's peer protocol, which 0.3.0 reads
 };
 // The answer to it, and to a ChangeAsk.
 struct JoinTell {
   uint64_t id = 0;
-  std::string error;  // empty: `topology` has the node as a member
+  std::string error;  // only from 0.3.0 (routing/legacy_failures.h)
   std::string topology;
   std::string roster;  // the cluster's, which takes the place of the node's own
 };
@@ -43,7 +43,7 @@ struct ChangeFailure {
   static ChangeFailure Transient(std::string why) { return {std::move(why), true}; }
   std::string Text() const { return is_transient ? why + "; try again" : why; }
 };
-// In the place of a JoinTell with an error. 0.2.0 has only that (routing/legacy_failures.h).
+// In the place of a JoinTell.
 struct ChangeFailed {
   uint64_t id = 0;
   ChangeFailure failure;

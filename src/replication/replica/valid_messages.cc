@@ -42,8 +42,6 @@ bool MakesRecord(const Guarded::Item& item) {
 
 bool HasValidFields(const Guarded& m) { return IsValidWrite(m); }
 
-bool HasValidFields(const Writes& m) { return std::ranges::all_of(m.writes, IsValidWrite); }
-
 bool IsValidToldGroup(const Guarded& told) {
   const auto is_outlined = [](const auto& item) { return item.change == OutlineOf(item).change; };
   return std::ranges::all_of(told.items, is_outlined) ? HasValidItems(told)

@@ -1,4 +1,4 @@
-"""A node of a release before 0.2.0 is refused at the handshake, whichever side dials. The test
+"""A node of a release before 0.3.0 is refused at the handshake, whichever side dials. The test
 plays that node; message/handshake_messages.h has the bytes."""
 
 import socket
@@ -10,8 +10,8 @@ HELLO, WELCOME, PROOF, REFUSAL = 1, 2, 3, 5
 HANDSHAKE_VERSION = 22
 HEADER = struct.Struct(">4sHBH")
 NODE_ID = b"a" * 40
-OLDER, OLDEST_ACCEPTED = (22, 27, 28), 29
-ADVICE = "upgrade through 0.2.0"
+OLDER, OLDEST_ACCEPTED = (22, 27, 28, 29), 30
+ADVICE = "upgrade through 0.3.0 (commit 582d6cf2)"
 TIMEOUT = 20.0 * SLOWNESS
 
 

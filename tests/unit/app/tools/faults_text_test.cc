@@ -18,8 +18,6 @@ TEST(DeadNodeText, SaysWhenAMajorityWillVoteOrWhyNot) {
   facts.remove_after_s[2] = 0;
   EXPECT_NE(LastLine(facts).find("not set on a majority"), std::string::npos);
   facts.others_down = 1;
-  facts.is_mixed = true;
-  EXPECT_NE(LastLine(facts).find("another node is down"), std::string::npos);
   facts.members = 3;
   EXPECT_NE(LastLine(facts).find("fewer than 3 nodes"), std::string::npos);
   facts.keys_have_majority = false;
@@ -36,8 +34,6 @@ TEST(HealingText, NamesOnlyCommandsThatWouldWork) {
     return named;
   };
   EXPECT_EQ(commands(), "rlg");
-  facts.is_mixed = true;
-  EXPECT_EQ(commands(), "l");
   facts = {facts.id, 12, 3, 3, 0, {}};
   EXPECT_EQ(commands(), "rg");
   facts.keys_have_majority = false;

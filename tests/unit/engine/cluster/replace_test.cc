@@ -26,8 +26,9 @@ class ReplaceTest : public NodeFixture {
   }
   std::string Told() {
     for (const Outbox::Answer& answer : ServeDisk().answers) {
-      const auto* tell = answer.message.GetIf<JoinTell>();
-      if (tell != nullptr && answer.link == 99) return tell->error.empty() ? "ok" : tell->error;
+      if (answer.link != 99) continue;
+      if (answer.message.Is<JoinTell>()) return "ok";
+      if (const auto* failed = answer.message.GetIf<ChangeFailed>()) return failed->failure.Text();
     }
     return "nothing";
   }

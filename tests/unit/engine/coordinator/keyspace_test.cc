@@ -319,7 +319,7 @@ TEST_F(ClusterKeyspaceTest, TheClusterPortListsAllOwnVnodesInOneStep) {
   const Submitted submitted = Submit({"KEYS", "*"}, &reply_);
   const auto asked = Sent<ScanAsk>();
   ASSERT_EQ(asked.size(), 1u);
-  ScanTell tell{asked[0].second.id, {}, {}};  // with the keys of other vnodes, as 0.2.0 tells them
+  ScanTell tell{asked[0].second.id, {}, {}};  // keys of other vnodes are left out
   size_t own = 0;
   for (int i = 0; i < 30; ++i) {
     const std::string key = "key" + std::to_string(i);

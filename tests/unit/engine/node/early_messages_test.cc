@@ -56,9 +56,9 @@ TEST_F(MembersOnlyTest, ACommandOfWhoIsNoMemberIsNotRun) {
   node_->OnMessage(stranger, 99, forward, now_ms_);
   const auto answers = ServeDisk().answers;
   ASSERT_EQ(answers.size(), 1u);
-  const auto* told = answers[0].message.GetIf<Forwarded>();
+  const auto* told = answers[0].message.GetIf<ForwardFailed>();
   ASSERT_NE(told, nullptr);
-  EXPECT_EQ(told->outcome, Outcome::kNotHere);
+  EXPECT_EQ(told->answer.outcome, Outcome::kNotHere);
 }
 
 }  // namespace

@@ -132,13 +132,13 @@ TEST_F(FrameReceiverTest, AFrameFromAMemberOfTheNextEpochWaitsForThatEpoch) {
   EXPECT_EQ(Send({}).taken, (WriteIds{1, 2}));
 }
 
-TEST_F(FrameReceiverTest, TheWritesOfTheLastReleaseGetItsAcks) {
+TEST_F(FrameReceiverTest, WritesOutsideAFrameAreAnsweredOutsideOne) {
   Start(3);
-  Receive(1, Writes{{Write("a", 7), Write("a", 9)}});
-  const std::vector<Outbox::Answer>& answers = node_->outbox().answers;
-  ASSERT_EQ(answers.size(), 2u);
-  EXPECT_EQ(answers[0].message.Get<Ack>().id, 7u);
-  EXPECT_EQ(answers[1].message.Get<Nack>().id, 9u);
+  Receive(1, Write("a", 7));
+  ASSERT_EQ(node_->outbox().answers.size(), 1u);
+  EXPECT_EQ(node_->outbox().answers.back().message.Get<Ack>().id, 7u);
+  Receive(1, Write("a", 9));
+  EXPECT_EQ(node_->outbox().answers.back().message.Get<Nack>().id, 9u);
 }
 
 }  // namespace

@@ -10,8 +10,8 @@ namespace kindred {
 
 namespace {
 
-// As 0.2.0 sends and expects them.
-TEST(LegacyFailures, AreTranslatedBothWays) {
+// As 0.3.0 sends them.
+TEST(LegacyFailures, AreTranslated) {
   const std::tuple<Outcome, std::string, Failure> answers[] = {
       {Outcome::kRefused, "-NOQUORUM 1 of 2 replicas answered; nothing was done\r\n",
        Failure::NoQuorum(1, 2)},
@@ -42,9 +42,6 @@ TEST(LegacyFailures, AreTranslatedBothWays) {
   };
   for (const auto& [outcome, text, failure] : answers) {
     EXPECT_EQ(FailureOfLegacyAnswer({1, outcome, text}), failure) << text;
-    JobResult result = JobResult::Failed(failure);
-    result.outcome = outcome;
-    EXPECT_EQ(AnswerOf(1, std::move(result), 0, /*is_typed=*/false).Get<Forwarded>().reply, text);
   }
 }
 
@@ -65,7 +62,7 @@ TEST(TypedFailures, TravelWithoutTextUnlessOnlyTheTextNamesTheCause) {
   const Job job{std::make_shared<Commands>()};
   for (const JobResult& sent : {JobResult::Failed(Failure::WriteTimeout(1, 2)),
                                 JobResult::Rejected("NOQUORUM in name only")}) {
-    auto failed = AnswerOf(1, JobResult(sent), 0, /*is_typed=*/true).Get<ForwardFailed>();
+    auto failed = AnswerOf(1, JobResult(sent), 0).Get<ForwardFailed>();
     EXPECT_EQ(failed.answer.reply.empty(), sent.failure.lacks_quorum());
     const JobResult got = ResultOf(job, std::move(failed.answer), failed.failure);
     EXPECT_EQ(std::tie(got.outcome, got.reply, got.failure),

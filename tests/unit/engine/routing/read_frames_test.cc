@@ -15,7 +15,6 @@ class ReadFramesTest : public NodeFixture {
  protected:
   void SetUp() override {
     keeps_frames_ = true;
-    settings_.unknown_peer_version = kMessageVersion;
     settings_.lease_ms = 60;
     Start(5);
     const Topology& topology = node_->view().topology();

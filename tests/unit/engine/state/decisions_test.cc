@@ -36,15 +36,13 @@ TEST(Decisions, AreNamedByWhenTheyEnd) {
   }
 }
 
-TEST(Decisions, TellWhoseTransactionBeganFirst) {
+TEST(Decisions, TellWhetherTheirTransactionQueues) {
   const auto of = [](Dot since, uint64_t time) {
     return RecordKeyOf({1, 1, kOwnDatabase, NameOfDecision(kDecideUntilMs, since, time)});
   };
-  EXPECT_TRUE(IsEarlier(of({7, 5}, 20), of({3, 6}, 10)));
-  EXPECT_FALSE(IsEarlier(of({3, 6}, 10), of({7, 5}, 20)));
-  EXPECT_TRUE(IsEarlier(of({3, 5}, 9), of({7, 5}, 9))) << "the actors tell equal times apart";
-  EXPECT_FALSE(IsEarlier(of({7, 5}, 9), of({7, 5}, 10))) << "two tries of one";
-  EXPECT_FALSE(IsEarlier("k", of({7, 5}, 10)));
+  EXPECT_TRUE(IsOfQueueing(of({7, kSinceOfQueueing}, 20)));
+  EXPECT_FALSE(IsOfQueueing(of({7, 5}, 20)));
+  EXPECT_FALSE(IsOfQueueing("k"));
 }
 
 TEST(Decisions, AreWrittenOnceAndDoneOnlyInTime) {

@@ -32,7 +32,7 @@ struct Recording {
   uint8_t version;
   size_t types;  // of messages
 };
-constexpr Recording kRecordings[] = {{29, 85}};
+constexpr Recording kRecordings[] = {{30, 100}};
 static_assert(kRecordings[0].version == kOldestMessageVersion);
 
 struct RecordedLine {
@@ -110,6 +110,9 @@ void ExpectSameMessages(const Recording& recording) {
   const std::vector<RecordedLine> lines = ReadRecording(recording.version);
   std::set<size_t> types;
   for (size_t i = kRecordedSayings; i < lines.size(); ++i) {
+    // That release could read these, but never sent them.
+    if (lines[i].described.starts_with("Writes") || lines[i].described.starts_with("Acks"))
+      continue;
     FrameReader reader;
     reader.Feed(lines[i].bytes);
     Message message;
@@ -144,12 +147,14 @@ TEST(RecordedFrames, EveryReleasedMessageMeansTheSameAndHasTheSameBytes) {
 
 // Of these releases only the hello is kept.
 TEST(RecordedFrames, OlderReleasesAreToldHowToUpgrade) {
-  for (const int version : {22, 27}) {
+  for (const int version : {22, 27, 29}) {
     AccepterHandshake accepter(RecordedNode('2'), std::string(kNonceBytes, 'a'));
     std::string said;
     EXPECT_EQ(accepter.OnBytes(ReadRecording(version).at(0).bytes, &said),
               HandshakeState::kRefused);
-    EXPECT_TRUE(said.ends_with(fmt::format("not with {}: upgrade through 0.2.0", version))) << said;
+    EXPECT_TRUE(said.ends_with(
+        fmt::format("not with {}: upgrade through 0.3.0 (commit 582d6cf2)", version)))
+        << said;
   }
 }
 
