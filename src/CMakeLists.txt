@@ -5,7 +5,7 @@ kindred_precompiled_headers(kindred_headers
   LIBRARIES ${KINDRED_OUTSIDE_LIBRARIES} HEADERS ${KINDRED_OUTSIDE_HEADERS})
 
 kindred_layer(common/base)
-set_source_files_properties(common/base/rule.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(common/base/test_program.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 kindred_layer(common/resp base)
 kindred_layer(common/system base)
 

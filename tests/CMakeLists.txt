@@ -68,7 +68,7 @@ kindred_fixture(store_fixture disk wal rocks)
 kindred_fixture(message_describe message message)
 target_link_libraries(node_fixture PUBLIC message_describe)
 
-# Tests that link `kindred_sabotage` can turn rules off (base/rule.h).
+# Tests that link `kindred_sabotage` can turn rules off, and run slow checks (base/test_program.h).
 add_library(sabotage_object OBJECT fixtures/sabotage.cc)
 target_link_libraries(sabotage_object PRIVATE kindred_base)
 add_library(kindred_sabotage INTERFACE)
@@ -87,6 +87,9 @@ foreach(path IN LISTS unit_paths)
     target_link_libraries(unit_${folder} PRIVATE
       kindred_${folder} ${fixture_of_${folder}} kindred_unit_test GTest::gtest_main)
     kindred_use_test_headers(unit_${folder} ${fixture_of_${folder}})
+    if(NOT folder STREQUAL "base")  # which tests what the server does without it
+      target_link_libraries(unit_${folder} PRIVATE kindred_sabotage)
+    endif()
     if(folder STREQUAL "json")
       target_link_libraries(unit_json PRIVATE nlohmann_json::nlohmann_json)
     endif()

@@ -286,7 +286,7 @@ void TestNode::Route(const Loop& from, Outbox& out) {
 void TestNode::Release(Loop& loop, uint64_t now_ms) {
   while (!loop.gated.empty()) {
     const auto first = loop.gated.begin();
-    if (settings_.rules.ack_after_sync && first->first > store_.durable()) return;
+    if (!Sabotaged(settings_.rules.ack_after_sync) && first->first > store_.durable()) return;
     Gated item = std::move(first->second);
     loop.gated.erase(first);
     Leave(loop, std::move(item), now_ms);

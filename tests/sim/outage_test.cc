@@ -183,7 +183,7 @@ std::string GiveUpAMajority(const Rules& rules) {
     const std::string error =
         op.Change(replicas[0], {"give-up", op.IdOf(replicas[i])}).value_or("");
     EXPECT_EQ(error.find(op.IdOf(replicas[3 - i]).substr(0, 8)) != error.npos,
-              static_cast<bool>(rules.await_sources));
+              !Sabotaged(rules.await_sources));
   }
   Start(op, replicas);
   op.Wait(3);

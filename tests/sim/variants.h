@@ -162,71 +162,83 @@ inline bool LeaveOut(std::string_view name, WorldOptions* options) {
     if (each.name != name) continue;
     options->rules.*each.rule = false;
     // The guard catches what a base has missed: with a base of granters that is next to nothing.
-    if (!options->rules.guard) options->rules.granters_base = false;
-    const bool granters_only = options->rules.guard && !options->rules.granters_base;
-    if (!options->rules.whole_groups || !options->rules.widen_scripts ||
-        !options->rules.conclude_groups || !options->rules.notice_broken_grant || granters_only) {
+    if (Sabotaged(options->rules.guard)) options->rules.granters_base = false;
+    const bool granters_only =
+        !Sabotaged(options->rules.guard) && Sabotaged(options->rules.granters_base);
+    if (Sabotaged(options->rules.whole_groups) || Sabotaged(options->rules.widen_scripts) ||
+        Sabotaged(options->rules.conclude_groups) ||
+        Sabotaged(options->rules.notice_broken_grant) || granters_only) {
       options->groups = true;
     }
     const Rules& all = options->rules;
-    options->slots = !all.ask_decisions || !all.look_twice || !all.keep_decisions ||
-                     !all.keep_unchanged || !all.heed_decision || !all.drop_before_asked ||
-                     !all.ask_decided;
+    options->slots = Sabotaged(all.ask_decisions) || Sabotaged(all.look_twice) ||
+                     Sabotaged(all.keep_decisions) || Sabotaged(all.keep_unchanged) ||
+                     Sabotaged(all.heed_decision) || Sabotaged(all.drop_before_asked) ||
+                     Sabotaged(all.ask_decided);
     options->groups = options->groups || options->slots;
     options->calm_duels = granters_only;
     // It takes clocks that differ, which the nodes see to.
     if (granters_only) options->rules.share_time = false;
-    if (!all.slots_in_order || !all.hand_over_last || !all.pipeline_barriers)
+    if (Sabotaged(all.slots_in_order) || Sabotaged(all.hand_over_last) ||
+        Sabotaged(all.pipeline_barriers))
       options->pipelines = true;
-    const bool of_order = !all.batch_in_order || !all.return_to_front;
+    const bool of_order = Sabotaged(all.batch_in_order) || Sabotaged(all.return_to_front);
     if (of_order) options->calm = true;
-    const bool of_drafts = !all.batch_watches || !all.undo_void_runs || !all.discover_fresh ||
-                           !all.mark_reads || !all.mark_known_only || !all.compute_from_decided;
-    options->batches =
-        of_order || of_drafts || !all.ack_only_taken || !all.ack_no_pending || !all.guard_in_order;
+    const bool of_drafts = Sabotaged(all.batch_watches) || Sabotaged(all.undo_void_runs) ||
+                           Sabotaged(all.discover_fresh) || Sabotaged(all.mark_reads) ||
+                           Sabotaged(all.mark_known_only) || Sabotaged(all.compute_from_decided);
+    options->batches = of_order || of_drafts || Sabotaged(all.ack_only_taken) ||
+                       Sabotaged(all.ack_no_pending) || Sabotaged(all.guard_in_order);
     options->pipelines = options->pipelines || of_order;
     options->groups = options->groups || of_drafts;
-    options->slots = options->slots || !all.compute_from_decided;
-    if (!all.queue_in_order)
+    options->slots = options->slots || Sabotaged(all.compute_from_decided);
+    if (Sabotaged(all.queue_in_order))
       options->batches = options->groups = options->slots = options->calm = true;
     const Rules& rules = options->rules;
-    const bool of_vnodes = !rules.validate_by_roots || !rules.doubt_invalidates ||
-                           !rules.settle_finished || !rules.settle_present;
-    options->leases = of_vnodes || !rules.validate_granted || !rules.heed_changes ||
-                      !rules.heed_closed || !rules.leases_end || !rules.lease_from_asking ||
-                      !rules.leases_hold_writes || !rules.leases_hold_grants ||
-                      !rules.leases_hold_starts;
+    const bool of_vnodes = Sabotaged(rules.validate_by_roots) ||
+                           Sabotaged(rules.doubt_invalidates) || Sabotaged(rules.settle_finished) ||
+                           Sabotaged(rules.settle_present);
+    options->leases = of_vnodes || Sabotaged(rules.validate_granted) ||
+                      Sabotaged(rules.heed_changes) || Sabotaged(rules.heed_closed) ||
+                      Sabotaged(rules.leases_end) || Sabotaged(rules.lease_from_asking) ||
+                      Sabotaged(rules.leases_hold_writes) || Sabotaged(rules.leases_hold_grants) ||
+                      Sabotaged(rules.leases_hold_starts);
     options->readers = options->leases || granters_only;
-    if (!all.vote_by_share || !all.prepare_all || !all.read_unless_blind)
+    if (Sabotaged(all.vote_by_share) || Sabotaged(all.prepare_all) ||
+        Sabotaged(all.read_unless_blind))
       options->batches = options->groups = options->slots = true;
-    if (!rules.check_reads) options->leases = options->groups = options->slots = true;
-    if (!rules.tell_leased) {
+    if (Sabotaged(rules.check_reads)) options->leases = options->groups = options->slots = true;
+    if (Sabotaged(rules.tell_leased)) {
       options->leases = options->readers = true;
       options->nodes = 5;
     }
-    options->restarts = !rules.leases_hold_starts;
-    options->links_repeat = !options->rules.links_once;
-    options->stand_ins = !rules.hints_until_ack || !rules.hints_hold_floors;
-    options->settling = !rules.settle_with_all || !rules.hints_hold_floors || !rules.clean_first;
-    options->moves = !rules.fill_moved || !rules.clean_first;
-    options->users = !rules.roster_by_majority || !rules.roster_told_first;
-    options->patterns = !rules.hold_displaced;
-    options->lost_disks = !rules.fill_first;
-    if (!rules.hints_for_all) options->stand_ins = options->moves = options->lost_disks = true;
-    options->healing = !rules.mend_differences || of_vnodes || !rules.equal_roots;
-    if (!rules.stream_witnesses || !rules.stream_shown || !rules.stream_fences ||
-        !rules.stream_merges)
+    options->restarts = Sabotaged(rules.leases_hold_starts);
+    options->links_repeat = Sabotaged(options->rules.links_once);
+    options->stand_ins = Sabotaged(rules.hints_until_ack) || Sabotaged(rules.hints_hold_floors);
+    options->settling = Sabotaged(rules.settle_with_all) || Sabotaged(rules.hints_hold_floors) ||
+                        Sabotaged(rules.clean_first);
+    options->moves = Sabotaged(rules.fill_moved) || Sabotaged(rules.clean_first);
+    options->users = Sabotaged(rules.roster_by_majority) || Sabotaged(rules.roster_told_first);
+    options->patterns = Sabotaged(rules.hold_displaced);
+    options->lost_disks = Sabotaged(rules.fill_first);
+    if (Sabotaged(rules.hints_for_all))
+      options->stand_ins = options->moves = options->lost_disks = true;
+    options->healing =
+        Sabotaged(rules.mend_differences) || of_vnodes || Sabotaged(rules.equal_roots);
+    if (Sabotaged(rules.stream_witnesses) || Sabotaged(rules.stream_shown) ||
+        Sabotaged(rules.stream_fences) || Sabotaged(rules.stream_merges))
       options->lost_disks = options->moves = options->healing = options->settling = true;
-    options->clocks = !rules.share_time && !granters_only;
-    options->collections = !rules.restore_deltas || !rules.check_pages ||
-                           !rules.void_missed_pages || !rules.flush_trees ||
-                           !rules.confirm_owners || !rules.merge_edits || !rules.stand_in_actors ||
-                           !rules.heed_anchors || !rules.watch_sources;
-    if (!rules.prune_sources)
+    options->clocks = Sabotaged(rules.share_time) && !granters_only;
+    options->collections = Sabotaged(rules.restore_deltas) || Sabotaged(rules.check_pages) ||
+                           Sabotaged(rules.void_missed_pages) || Sabotaged(rules.flush_trees) ||
+                           Sabotaged(rules.confirm_owners) || Sabotaged(rules.merge_edits) ||
+                           Sabotaged(rules.stand_in_actors) || Sabotaged(rules.heed_anchors) ||
+                           Sabotaged(rules.watch_sources);
+    if (Sabotaged(rules.prune_sources))
       options->collections = options->long_commands = options->healing = true;
-    options->stand_ins = options->stand_ins || !rules.stand_in_actors;
-    options->sites = options->sites || !rules.local_base || !rules.local_acks ||
-                     !rules.local_reads || !rules.local_plain_only;
+    options->stand_ins = options->stand_ins || Sabotaged(rules.stand_in_actors);
+    options->sites = options->sites || Sabotaged(rules.local_base) || Sabotaged(rules.local_acks) ||
+                     Sabotaged(rules.local_reads) || Sabotaged(rules.local_plain_only);
     return true;
   }
   return false;

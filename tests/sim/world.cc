@@ -493,7 +493,7 @@ void World::PauseNode(size_t index, uint64_t for_us) {
 void World::StartNode(size_t index) {
   if (nodes_[index]->up()) return;
   const uint64_t leases_end_us = crashed_us_[index] + lease_ms_ * 1000;
-  if (now_us_ < leases_end_us && options_.rules.leases_hold_starts) {
+  if (now_us_ < leases_end_us && !Sabotaged(options_.rules.leases_hold_starts)) {
     return After(leases_end_us - now_us_, [this, index] { StartNode(index); });
   }
   Trace("start " + std::to_string(index));

@@ -1,19 +1,20 @@
 // A rule of the protocol that a test may turn off, to show that its checkers notice.
 //
-// Whether a program can do that is fixed when it is linked, so tests and server share their object
-// files. In the server every Rule is true, whatever was assigned to it.
+// Only Sabotaged() reads one, which tells these switches from real options. In the server it is
+// always false, whatever was assigned to the rule.
 #ifndef KINDRED_BASE_RULE_H_
 #define KINDRED_BASE_RULE_H_
 
-namespace kindred {
+#include "base/test_program.h"
 
-// False (rule.cc), unless the program is linked with tests/fixtures/sabotage.cc.
-extern const bool kAllowsSabotage;
+namespace kindred {
 
 class Rule {
  public:
   constexpr Rule(bool holds = true) : holds_(holds) {}
-  operator bool() const { return holds_ || !kAllowsSabotage; }
+
+  // Whether a test has turned it off. As a hidden friend, it does not accept a plain bool.
+  friend bool Sabotaged(Rule rule) { return !rule.holds_ && kIsTestProgram; }
 
  private:
   bool holds_;

@@ -44,7 +44,7 @@ void LinkWatcher::OnReport(Peer from, LinkReport report, const Turn& turn) {
 
 void LinkWatcher::OnTick(const Turn& turn) {
   const Settings& settings = deps_.settings;
-  if (turn.now_ms < update_at_ms_ || !settings.rules.route_around) return;
+  if (turn.now_ms < update_at_ms_ || Sabotaged(settings.rules.route_around)) return;
   update_at_ms_ = turn.now_ms + settings.heartbeat_ms / kUpdatesPerHeartbeat;
   Update(turn);
   Publish(*turn.view);

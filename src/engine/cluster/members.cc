@@ -64,7 +64,7 @@ void Members::OnMessage(Peer from, LinkId link, Heartbeat message, const Turn& t
   Learn(from, message, turn);
   if (turn.view->IsMember(from)) heartbeat_ms_[from] = turn.now_ms;
   // Also to a node that is about to join.
-  if (turn.loop == 0 && !turn.view->is_alone() && deps_.settings.rules.tell_version) {
+  if (turn.loop == 0 && !turn.view->is_alone() && !Sabotaged(deps_.settings.rules.tell_version)) {
     turn.out->answers.push_back({link, 0, ClusterVersion{turn.view->peer_version()}});
   }
   turn.out->answers.push_back(
@@ -148,7 +148,7 @@ bool Members::Adopt(const Topology& topology, const Turn& turn) {
     if (!node.is_leaving && !topology.IndexOf(node.id).has_value())
       dropped.push_back(view->PeerOfNode(i));
   }
-  if (!dropped.empty() && deps_.settings.rules.outwait_leases) {
+  if (!dropped.empty() && !Sabotaged(deps_.settings.rules.outwait_leases)) {
     deps_.leases.Suspend(turn.steady_us + Leases::kMsMax * 1000);
     if (!deps_.leases.ReadersOf(dropped, turn.steady_us).empty()) {
       deferred_ = topology;

@@ -62,7 +62,7 @@ void Members::BeginAgreeing(const Turn& turn) {
   running_->install_at_ms = turn.now_ms;
   running_->is_for_all = running_->next.databases() != turn.view->topology().databases();
   if (running_->is_for_all) running_->deadline_ms = UINT64_MAX;  // it may stand, and come later
-  if (deps_.settings.rules.clean_first) {
+  if (!Sabotaged(deps_.settings.rules.clean_first)) {
     running_->unclean = PeersGainingVnodes(*turn.view, running_->next);
   }
 }
@@ -155,7 +155,7 @@ SuccessorVote::Voters Members::VotersOfRunning(const ClusterView& view) const {
   if (const auto gone = view.topology().IndexOf(running_->gone);
       gone.has_value() && voters.size() <= 2)
     voters.erase(view.PeerOfNode(*gone));
-  if (!deps_.settings.rules.member_majority)
+  if (Sabotaged(deps_.settings.rules.member_majority))
     std::erase_if(voters, [&](Peer peer) { return !view.alive(peer); });
   return {voters, voters.size() / 2 + 1};
 }
@@ -167,7 +167,7 @@ void Members::Agree(const Turn& turn) {
   const bool cancels = running_->survivors.empty() && turn.topology().is_moving() &&
                        !next.is_moving() && PlanMoved(turn.topology()) != next;
   SuccessorVote::Voters voters = VotersOfRunning(*turn.view);
-  if (voters.peers.empty() || (cancels && !deps_.settings.rules.vote_on_cancel))
+  if (voters.peers.empty() || (cancels && Sabotaged(deps_.settings.rules.vote_on_cancel)))
     return OnAgreed(next, turn);
   const auto hear = [this, id = running_->id](const auto& chosen, const Turn& then) {
     if (running_.has_value() && running_->id == id) OnAgreed(chosen, then);

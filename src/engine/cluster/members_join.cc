@@ -141,7 +141,7 @@ void Members::StartReplacement(const Joiner& asker, const std::string& gone, Top
                                const Turn& turn) {
   const ClusterView& view = *turn.view;
   std::string why = WhyNotToReplace(view, deps_.cluster.PeerOf(gone));
-  if (!why.empty() && deps_.settings.rules.await_sources) {
+  if (!why.empty() && !Sabotaged(deps_.settings.rules.await_sources)) {
     // A newcomer waits for them, but an operator is refused at once.
     return AnswerJoin(asker, {.why = std::move(why), .is_transient = !HasVacancyOf(next, gone)},
                       turn);

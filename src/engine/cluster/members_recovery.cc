@@ -73,7 +73,7 @@ bool Members::CancelIfBlocking(const Turn& turn) {
   const bool may_cancel = view.topology().origin().has_value() && !view.topology().is_recovering();
   const bool blocks = may_cancel && !view.are_all_alive() && AwaitedVoters(view).empty() &&
                       LastingRedundancyOf(view).blocked_by_move > 0;
-  if (!blocks || !deps_.settings.rules.cancel_blocking) {
+  if (!blocks || Sabotaged(deps_.settings.rules.cancel_blocking)) {
     blocked_.reset();
     return false;
   }

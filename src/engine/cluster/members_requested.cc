@@ -222,7 +222,8 @@ absl::StatusOr<Topology> Members::PlanMovesTo(const Topology& target,
   if (view.topology().is_recovering())
     return absl::FailedPreconditionError(
         "a forced recovery is under way, and kindred status shows how far it is");
-  const auto possible = deps_.settings.rules.plan_around ? PlanAroundGone(view, target) : target;
+  const auto possible =
+      Sabotaged(deps_.settings.rules.plan_around) ? target : PlanAroundGone(view, target);
   if (!possible.ok()) return possible.status();
   if (const std::set<Peer> awaited = AwaitedVoters(view); !awaited.empty()) {
     return absl::FailedPreconditionError(fmt::format(

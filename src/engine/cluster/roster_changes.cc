@@ -46,7 +46,7 @@ void RosterChanges::Insist(RosterChange change, const Turn& turn) {
 }
 
 bool RosterChanges::IsOrdered(const ClusterView& view) const {
-  return !view.is_alone() && deps_.settings.rules.roster_by_majority;
+  return !view.is_alone() && !Sabotaged(deps_.settings.rules.roster_by_majority);
 }
 
 // Returns the text of the next roster.
@@ -171,7 +171,7 @@ void RosterChanges::TellAndAnswer(Batch batch, const Turn& turn) {
   };
   if (!is_edited || turn.view->is_alone()) return answer(false, turn);
   ScriptNews news{0, ScriptNews::What::kRoster, {deps_.roster.snapshot().roster->Encode()}};
-  if (!deps_.settings.rules.roster_told_first) deadline_ms = 0;
+  if (Sabotaged(deps_.settings.rules.roster_told_first)) deadline_ms = 0;
   deps_.broadcast.Send(std::move(news), deadline_ms, answer, turn);
 }
 

@@ -88,7 +88,8 @@ void CommitRecord::Commit(Keys keys, const Job& terms, const Then& then, const T
   if (!view.are_all_alive() && is_steady) {
     const std::set<Peer> replicas = ReplicasOfAll(keys, view);
     for (const Peer peer : view.members()) {
-      const bool is_awaited = replicas.contains(peer) && parts_.settings.rules.await_share_replicas;
+      const bool is_awaited =
+          replicas.contains(peer) && !Sabotaged(parts_.settings.rules.await_share_replicas);
       if (!view.alive(peer) && !is_awaited) excused.push_back(view.NumberOf(peer));
     }
   }
@@ -101,13 +102,14 @@ void CommitRecord::Write(const std::shared_ptr<const Commands>& decide, bool may
   const auto hear = [this, decide, may_stand, &terms, then](JobResult&& result, const Turn& later) {
     const Rules& rules = parts_.settings.rules;
     if (const std::optional<std::string> stands = result.Text()) {
-      if (SaysDone(*stands) || !rules.heed_decision) return then(Result::kCommitted, later);
+      if (SaysDone(*stands) || Sabotaged(rules.heed_decision))
+        return then(Result::kCommitted, later);
       const bool is_late = later.time_ms > DecideUntilMs(SplitRecordKey(key_)->key);
       if (!is_late) return then(Result::kAborted, later);
       // An earlier "done" may have been applied and collected since.
       if (!may_stand) return then(Result::kExpired, later);
     }
-    if ((!may_stand && result.outcome == Outcome::kRefused) || !rules.drop_before_asked)
+    if ((!may_stand && result.outcome == Outcome::kRefused) || Sabotaged(rules.drop_before_asked))
       return then(Result::kRefused, later);
     // Its primary may have changed. To ask again does no harm: the first decision stands.
     if (result.outcome == Outcome::kUnknown && parts_.router.timeouts().HasTime(terms, later))

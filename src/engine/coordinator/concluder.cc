@@ -74,7 +74,7 @@ void Concluder::Conclude(std::vector<UndecidedGroup> groups, const Turn& turn) {
   operation->entries = held->entries();
   // Once a decision is known a majority has to be asked again: it may have gone since.
   for (CachedRecord* entry : operation->entries) {
-    if (heeds && parts_.settings.rules.ask_decided) entry->fresh_since = 0;
+    if (heeds && !Sabotaged(parts_.settings.rules.ask_decided)) entry->fresh_since = 0;
   }
   primary.Conclude(operation, turn);
 }
@@ -103,7 +103,7 @@ void Concluder::Doubt(std::vector<UndecidedGroup> groups, const Turn& turn) {
 void Concluder::Decide(const std::string& decision, const Turn& turn) {
   if (!SplitRecordKey(decision).has_value()) return;
   const std::optional<bool> known = parts_.decisions.Find(decision);
-  if (known.has_value() || !parts_.settings.rules.ask_decisions) {
+  if (known.has_value() || Sabotaged(parts_.settings.rules.ask_decisions)) {
     return OnVerdict({decision, known.value_or(false)}, turn);
   }
   if (HasExtraTime(decision, parts_.settings, turn.time_ms)) return;

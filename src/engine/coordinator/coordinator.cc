@@ -284,9 +284,10 @@ void Coordinator::OnForward(Peer from, LinkId link, const Forward& forward,
   std::optional<Job> job = JobOf(forward, parts_.commands, turn.topology(), turn.now_ms);
   // What this node names from now on is later than when the commands were sent.
   const uint64_t sent = std::max(forward.once.sent, forward.attempt.since);
-  const bool is_understood =
-      job.has_value() && turn.view->CommonVnode(job->commands->keys).has_value() &&
-      (sent == 0 || !parts_.settings.rules.hear_requests || parts_.clock.Hear(sent, turn.now_ms));
+  const bool is_understood = job.has_value() &&
+                             turn.view->CommonVnode(job->commands->keys).has_value() &&
+                             (sent == 0 || Sabotaged(parts_.settings.rules.hear_requests) ||
+                              parts_.clock.Hear(sent, turn.now_ms));
   if (!is_understood) {
     constexpr std::string_view kError =
         "ERR the forwarded command is not understood, or its time is too far ahead; nothing was "
@@ -346,7 +347,7 @@ void Coordinator::RunForward(Job job, const Turn& turn) {
 
 bool Coordinator::Serves(Peer peer, const Turn& turn) const {
   // A node that has just started may have a wrong clock, and would take keys for expired.
-  if (!parts_.clock.knows_time() && parts_.settings.rules.share_time) return false;
+  if (!parts_.clock.knows_time() && !Sabotaged(parts_.settings.rules.share_time)) return false;
   if (turn.view->IsMember(peer)) return true;
   const auto found = leaving_ms_.find(peer);
   return found != leaving_ms_.end() && turn.now_ms < found->second + kLeftServedMs;

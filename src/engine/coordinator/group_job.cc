@@ -15,7 +15,8 @@ std::string_view WithoutPlace(std::string_view record_key) {
 }  // namespace
 
 bool IsDecidedPop(const CommandRow& row, const Rules& rules) {
-  return (row.flags & kFlagBlocking) != 0 && (row.key_use & kKeyDelete) != 0 && rules.decide_pops;
+  return (row.flags & kFlagBlocking) != 0 && (row.key_use & kKeyDelete) != 0 &&
+         !Sabotaged(rules.decide_pops);
 }
 
 bool IsLarge(const Job& job) { return KeyCountOf(job) > Share::kKeysMax; }

@@ -26,7 +26,8 @@ GroupQueue::GroupQueue(const Settings& settings)
 
 void GroupQueue::Add(Job job, Locks locks, const Turn& turn) {
   if (locks.empty()) return loops_[turn.loop]->start({std::move(job)}, turn);
-  for (size_t i = 0; !rules_.queue_across_loops && i < locks.size(); ++i) locks[i] += turn.loop;
+  for (size_t i = 0; Sabotaged(rules_.queue_across_loops) && i < locks.size(); ++i)
+    locks[i] += turn.loop;
   std::ranges::sort(locks);
   locks.erase(std::unique(locks.begin(), locks.end()), locks.end());
   Job::Then then = std::exchange(job.then, nullptr);
@@ -101,7 +102,7 @@ void GroupQueue::BeginReady(const Turn& turn) {
 uint32_t GroupQueue::LoopFor(const Batch& batch, const Turn& turn) const {
   const Waiting& latest = **std::ranges::max_element(batch.waiting, {}, &Waiting::since_us);
   const bool is_behind = turn.steady_us < latest.since_us || turn.now_ms < latest.since_ms;
-  return is_behind && rules_.run_after_arrival ? latest.group.client_loop : turn.loop;
+  return is_behind && !Sabotaged(rules_.run_after_arrival) ? latest.group.client_loop : turn.loop;
 }
 
 void GroupQueue::Begin(const std::shared_ptr<Batch>& batch, const Turn& turn) {

@@ -31,7 +31,7 @@ constexpr size_t kSentKeysMax = 100'000;
 // A slow script has none, as others would wait for as long as it computes.
 GroupQueue::Locks LocksOf(const Job& group, const Rules& rules) {
   GroupQueue::Locks locks;
-  if (group.needs->is_slow || (IsLarge(group) && !rules.queue_large)) return locks;
+  if (group.needs->is_slow || (IsLarge(group) && Sabotaged(rules.queue_large))) return locks;
   for (std::string_view key : group.commands->keys)
     locks.push_back(Hash64(key.substr(kRecordKeyPrefixBytes), FlaggedDbOf(key)));
   for (const ScriptWants::Key& key : group.needs->keys) locks.push_back(Hash64(key.name, key.db));

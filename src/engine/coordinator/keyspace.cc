@@ -180,7 +180,7 @@ void Keyspace::Count(Job& job, const Turn& turn) {
 
 void Keyspace::OnCountAsk(LinkId link, const CountAsk& ask, const Turn& turn) {
   AskedCount asked{link, ask, {}, turn.DeadlineMs(parts_.settings.doubt_ms)};
-  if (parts_.settings.rules.count_after_verdicts)
+  if (!Sabotaged(parts_.settings.rules.count_after_verdicts))
     asked.decisions = parts_.concluder.AwaitedVerdicts();
   CountOrWait(std::move(asked), turn);
 }
@@ -282,7 +282,8 @@ void Keyspace::OnFlushed(Peer from, const Flushed& flushed, const Turn& turn) {
   if (from == kSelf) job->after = parts_.store.last_sequence();
   job->answered.insert(from);
   job->latest = std::max(job->latest, flushed.clock);
-  const bool has_far_leases = turn.topology().HasSites() && parts_.settings.rules.far_leases;
+  const bool has_far_leases =
+      turn.topology().HasSites() && !Sabotaged(parts_.settings.rules.far_leases);
   job->leases_end_us = turn.steady_us + Leases::AllEndedMs(has_far_leases) * 1000;
   parts_.clock.Hear(flushed.clock, turn.now_ms);
   GoOnWithFlush(*job, turn);

@@ -82,7 +82,7 @@ bool Keyspace::ReadArguments(const Request& request, Job* job) {
   const std::string_view name = request.row->name;
   job->end = PositionOf(CursorAt(kSlots));
   job->is_local = request.consistency != nullptr && request.consistency->read.IsLocalQuorum() &&
-                  parts_.settings.rules.local_many_keys;
+                  !Sabotaged(parts_.settings.rules.local_many_keys);
   if (request.consistency != nullptr && !request.consistency->read.IsLocalQuorum())
     job->level = request.consistency->read;
   ScanOptions options;

@@ -39,7 +39,8 @@ Path PathOf(const Request& request, const ClusterView& view, bool has_left, cons
   const bool is_one_slot = InOneSlot(row, request.args, view.topology());
   if (!is_one_slot && request.cluster_face) return Path::kNone;
   const bool is_local = request.consistency->read.IsLocalQuorum() && view.has_sites();
-  if ((row.flags & kFlagWrite) == 0 && is_local && rules.local_many_keys) return Path::kSite;
+  if ((row.flags & kFlagWrite) == 0 && is_local && !Sabotaged(rules.local_many_keys))
+    return Path::kSite;
   if (!is_one_slot) return Path::kTransaction;
   if (!IsDecidedPop(row, rules)) return Path::kPrimary;
   // If this node is the primary, its client would not outlive it anyway.

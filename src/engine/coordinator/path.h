@@ -7,7 +7,7 @@
 
 #include "request/cluster_view.h"
 #include "request/request.h"
-#include "request/settings.h"
+#include "request/rules.h"
 
 namespace kindred {
 

@@ -42,7 +42,7 @@ void ReadSet::MarkBlindKeys(std::span<const Job> jobs, const Rules& rules) {
     }
   }
   for (size_t key = 0; key < size(); ++key) {
-    if (is_overwritten[key] && !(is_read[key] && rules.read_unless_blind))
+    if (is_overwritten[key] && (!is_read[key] || Sabotaged(rules.read_unless_blind)))
       states_[key] = State::kBlind;
   }
 }

@@ -72,7 +72,7 @@ void StagedRun::ReadNextKey(const Turn& turn, bool is_pruned) {
     if (NeedsMerge(records.front())) return BeginAnew(then);
     const Version* const live = NewestLive(records.front(), then.time_ms);
     if (live != nullptr && HasDetachedPages(live->kind, live->payload) &&
-        parts_.settings.rules.prune_sources)
+        !Sabotaged(parts_.settings.rules.prune_sources))
       return is_pruned ? BeginAnew(then) : PruneNextKey(CollectionHead::Of(*live).tree, then);
     seen_.push_back(std::move(records.front()));
     ReadNextKey(then);
@@ -215,7 +215,7 @@ void StagedRun::Commit(const Record& anchor, const Turn& turn) {
 
 // A command that has overwritten one value would overwrite any, so that key may change meanwhile.
 bool StagedRun::DependsOn(size_t key) const {
-  if (!parts_.settings.rules.watch_sources) return false;
+  if (Sabotaged(parts_.settings.rules.watch_sources)) return false;
   if (key != result_.made || NewestLive(seen_[key], seen_ms_) == nullptr) return true;
   return std::ranges::count(command_->list.front().keys, key) > 1;  // it is a source, too
 }

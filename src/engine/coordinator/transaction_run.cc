@@ -100,8 +100,8 @@ void TransactionRun::Ask(Part::Step step, std::vector<size_t> keys, Next next, c
     plan.when_durable = decision_.is_open();
     plan.describe = [this](size_t key, Share::Key* share) {
       share->change = computation_->changes()[key];
-      const bool is_checked =
-          parts_.settings.rules.keep_unchanged || share->change.what == Change::What::kNone;
+      const bool is_checked = !Sabotaged(parts_.settings.rules.keep_unchanged) ||
+                              share->change.what == Change::What::kNone;
       if (is_checked && !reads_.is_blind(key))
         share->seen = WatchedState::Of(reads_.records()[key], computed_ms_);
     };
@@ -294,7 +294,8 @@ void TransactionRun::Discover(const Turn& turn) {
 
 // Each key was read by itself. The records are those of one moment if each is still the same later.
 void TransactionRun::Validate(const Turn& turn) {
-  if (computation_->was_killed() || !parts_.settings.rules.look_twice) return Finish(turn);
+  if (computation_->was_killed() || Sabotaged(parts_.settings.rules.look_twice))
+    return Finish(turn);
   const auto is_in_doubt = [&](size_t key) {
     return !reads_.is_read_last(key) && !IsLeased(key, turn);
   };
@@ -340,7 +341,7 @@ void TransactionRun::OnPrepared(Votes&& votes, const Turn& turn) {
   std::vector<size_t> unleased;
   for (const size_t key : std::exchange(attempt_.leased, {}))
     (IsLeased(key, turn) ? attempt_.leased : unleased).push_back(key);
-  if (!unleased.empty() && parts_.settings.rules.check_reads)
+  if (!unleased.empty() && !Sabotaged(parts_.settings.rules.check_reads))
     return Ask(Part::Step::kPrepare, std::move(unleased), &TransactionRun::OnPrepared, turn);
   // However long it has waited: to run out of time now would leave the outcome unknown.
   ExtendDeadline(&terms_.deadline_ms, turn);

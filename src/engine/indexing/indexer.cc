@@ -42,7 +42,8 @@ void Indexer::OnTick(const Turn& turn) {
   const bool is_stuck =
       deps_.disk.failed() || (is_busy_ && turn.now_ms > begun_ms_ + kIndexerStuckMs);
   back_pressure_.OnTick({step_keys_, is_stuck, is_built}, turn);
-  if (!deps_.rules.index_first) backlog_.holds_filling = backlog_.holds_background = false;
+  if (Sabotaged(deps_.rules.index_first))
+    backlog_.holds_filling = backlog_.holds_background = false;
 }
 
 void Indexer::GoOn(const Turn& turn) {
@@ -128,7 +129,7 @@ void Indexer::ClearMarks(const Keys& keys, uint64_t now_ms) {
     }
     Stripe& stripe = deps_.stripes[key.stripe];
     std::lock_guard lock(stripe.mutex());
-    if (key.result != Result::kIndexed && deps_.rules.keep_marks)
+    if (key.result != Result::kIndexed && !Sabotaged(deps_.rules.keep_marks))
       stripe.stale().Requeue(key.record_key);
     if (key.result != Result::kUnread)
       stripe.stale().OnIndexed(key.record_key, backlog_.step, &batch);

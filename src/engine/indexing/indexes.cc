@@ -10,7 +10,7 @@ Indexes::Indexes(const Deps& deps, const Topology& topology)
     : deps_(deps), vectors_(deps.settings.cache_bytes), snapshot_(std::make_shared<Snapshot>()) {
   for (uint32_t i = 0; i < deps_.stripes.size(); ++i)
     deps_.stripes[i].stale().set_backlog(&deps_.stripes.index_backlog());
-  if (deps_.settings.rules.restore_marks) RestoreMarks(topology);
+  if (!Sabotaged(deps_.settings.rules.restore_marks)) RestoreMarks(topology);
   RestoreBuilds();
   MarkKeysOf(Current());
 }
@@ -36,7 +36,7 @@ void Indexes::RestoreBuilds() {
 }
 
 Catalogs Indexes::Decode(std::string_view section) const {
-  if (!deps_.settings.rules.search_flushes) return Catalogs::Decode(section, {});
+  if (Sabotaged(deps_.settings.rules.search_flushes)) return Catalogs::Decode(section, {});
   return Catalogs::Decode(section, deps_.flushes.flushed());
 }
 

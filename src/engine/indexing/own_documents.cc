@@ -53,7 +53,8 @@ std::optional<Record> OwnDocuments::Shown(Stripe& stripe, const Entry* scanned,
   std::unique_lock lock(stripe.mutex());
   if (const CachedRecord* entry = stripe.Borrow(record_key_)) {
     *is_in_flight = entry->logged != nullptr;
-    return *is_in_flight && !deps_.settings.rules.index_shown ? *entry->logged : entry->record;
+    return *is_in_flight && Sabotaged(deps_.settings.rules.index_shown) ? *entry->logged
+                                                                        : entry->record;
   }
   if (scanned != nullptr && scanned->key == record_key_ && !stripe.stale().Has(record_key_)) {
     lock.unlock();
@@ -93,7 +94,7 @@ void OwnDocuments::Extract(Stripe& stripe, const Record& record, std::string_vie
   ReplyWriter writer(&reply_, 2);
   RunOnKey(DocumentRow(), args_, draft, call, /*buries=*/false, writer);
 
-  read->is_whole = pages.missed() == 0 || !deps_.settings.rules.await_pages;
+  read->is_whole = pages.missed() == 0 || Sabotaged(deps_.settings.rules.await_pages);
   read->bytes = reply_.size();
   read->document = DocumentOfReply(reply_);
   // A flush ends a collection whose tree is older than it (HasFlushedTree).

@@ -26,7 +26,7 @@ bool HeldLeases::Cover(const Stripe& stripe, CachedRecord& entry, uint32_t vnode
 
 // A version that is not decided may yet be overtaken by one that a majority has, and this node not.
 bool HeldLeases::IsSettled(CachedRecord& entry, uint32_t vnode) const {
-  if (entry.settled || !deps_.settings.rules.confirm_undecided) return true;
+  if (entry.settled || Sabotaged(deps_.settings.rules.confirm_undecided)) return true;
   const Version* newest = Newest(entry.record);
   entry.settled =
       newest == nullptr || !newest->guarded ||
@@ -46,7 +46,7 @@ bool HeldLeases::Covers(uint32_t vnode, const Turn& turn) {
   if (turn.steady_us >= held.ask_again_us && (is_closed || EndsSoon(held, turn))) {
     held.wanted = wanted_ = true;
   }
-  const bool lasts = turn.steady_us < held.until_us || !deps_.settings.rules.leases_end;
+  const bool lasts = turn.steady_us < held.until_us || Sabotaged(deps_.settings.rules.leases_end);
   return held.until_us != 0 && lasts && !is_closed && !deps_.leases.IsSuspended(turn.steady_us);
 }
 
@@ -92,15 +92,16 @@ void HeldLeases::EndTurn(const Turn& turn) {
 
 std::optional<uint64_t> HeldLeases::OnLease(Peer from, Lease&& lease, const Turn& turn) {
   deps_.clock.Learn(lease.decided);
-  if (!deps_.settings.rules.heed_changes) {
+  if (Sabotaged(deps_.settings.rules.heed_changes)) {
     lease.all = false;
     lease.changed.clear();
   }
-  if (!deps_.settings.rules.heed_closed) lease.closed.clear();
+  if (Sabotaged(deps_.settings.rules.heed_closed)) lease.closed.clear();
   if (!deps_.generations.Hear(from, lease)) return {};
   Held& held = Of(from);
   if (held.question != lease.id) return {};
-  const uint64_t begin_us = deps_.settings.rules.lease_from_asking ? held.asked_us : turn.steady_us;
+  const uint64_t begin_us =
+      Sabotaged(deps_.settings.rules.lease_from_asking) ? turn.steady_us : held.asked_us;
   if (lease.lease_us != 0) {
     held.until_us = begin_us + Leases::UsableUs(lease.lease_us);
     held.ask_again_us = held.asked_us + kPauseUs;

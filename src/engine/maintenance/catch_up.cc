@@ -29,7 +29,7 @@ void CatchUp::OnTick(const Turn& turn) {
   const ClusterView& view = *turn.view;
   if (turn.now_ms >= mended_until_ms_) mended_until_ms_ = 0;
   if (turn.now_ms >= sweep_at_ms_ + timeout_extension_.MoreMs(turn.now_ms) &&
-      settings_.rules.repair_misses) {
+      !Sabotaged(settings_.rules.repair_misses)) {
     sweep_at_ms_ = turn.now_ms + settings_.request_timeout_ms;
     changes_.SweepUnanswered();
   }

@@ -59,7 +59,9 @@ class CatchUp {
     uint32_t repeats = 0;  // since the last new reason
   };
 
-  bool is_on() const { return settings_.anti_entropy_ms != 0 && settings_.rules.repair_misses; }
+  bool is_on() const {
+    return settings_.anti_entropy_ms != 0 && !Sabotaged(settings_.rules.repair_misses);
+  }
   void NoteView(const ClusterView& view);
   void TakeMissedVnodes(const ClusterView& view);
   void Want(Peer peer, uint32_t vnode);

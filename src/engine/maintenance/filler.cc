@@ -27,8 +27,8 @@ void Filler::TakeDue(uint64_t now_ms, std::deque<std::string>* keys) {
 
 void Filler::OnTick(AntiEntropy& anti_entropy, bool is_idle, const Turn& turn) {
   const Rules& rules = deps_.settings.rules;
-  const bool waits = turn.view->topology().is_moving() ? rules.fill_moved : rules.fill_first;
-  if (!waits) return deps_.cluster.EndFilling(turn.view->epoch());
+  if (Sabotaged(turn.view->topology().is_moving() ? rules.fill_moved : rules.fill_first))
+    return deps_.cluster.EndFilling(turn.view->epoch());
   if (turn.view->epoch() != epoch_) {
     epoch_ = turn.view->epoch();
     anti_entropy.Restart();  // a walk of the last epoch leaves out what this node is to get

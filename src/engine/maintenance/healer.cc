@@ -109,7 +109,7 @@ void Healer::TickComparisons(const Turn& turn) {
   const size_t room = kMendedMax - std::min(kMendedMax, to_mend_.size());
   const auto stored = [&] { return StoredKeys(turn.topology()); };
   for (std::string& key : catch_up_.TakeKeys(room, stored, turn)) {
-    if (deps_.settings.rules.mend_differences) to_mend_.push_back(std::move(key));
+    if (!Sabotaged(deps_.settings.rules.mend_differences)) to_mend_.push_back(std::move(key));
   }
   if (IsFilling(*turn.view)) return;
   // A repair that a client waits for has to come to its end, too.
@@ -333,7 +333,7 @@ bool Healer::IsNear(Peer peer) const {
 bool Healer::Stream(uint64_t id, uint32_t vnode, const std::string& from,
                     const std::string& until) {
   const auto view = deps_.cluster.view();
-  if (!deps_.settings.rules.mend_differences) return false;
+  if (Sabotaged(deps_.settings.rules.mend_differences)) return false;
   Peer source = anti_entropy_.peer();
   const ReplicaSet& replicas = view->ReplicasOf(vnode);
   for (Peer peer : replicas) {
@@ -360,7 +360,7 @@ void Healer::Mend(const RangeTell::Item& theirs) {
   std::lock_guard lock(stripe.mutex());
   const CachedRecord* entry = stripe.Find(theirs.key);
   const bool is_same = entry != nullptr && HashOf(theirs.key, entry->record) == theirs.hash;
-  if (is_same || !deps_.settings.rules.mend_differences) return;
+  if (is_same || Sabotaged(deps_.settings.rules.mend_differences)) return;
   to_mend_.push_back(theirs.key);
   if (!deps_.cluster.view()->HasToFill(vnode)) deps_.counters.NoteDiffering();
   if (requested_.has_value()) ++requested_->report.differing;
@@ -422,7 +422,7 @@ void Healer::OnDigestAsk(LinkId link, const DigestAsk& ask, const Turn& turn) {
     std::lock_guard lock(stripe.mutex());
     tell.promises = stripe.PromisesOf(ask.vnode, turn.view->topology());
   }
-  if (tell.promises && deps_.guard.is_on() && deps_.settings.rules.inherit_marks)
+  if (tell.promises && deps_.guard.is_on() && !Sabotaged(deps_.settings.rules.inherit_marks))
     tell.marks = deps_.guard.MarksOf(turn.view->ReplicasOf(ask.vnode), *turn.view);
   turn.out->answers.push_back({link, 0, std::move(tell)});
 }

@@ -39,7 +39,7 @@ HintHolders::HintHolders(const Settings& settings, Store& store, Hints& hints)
 bool HintHolders::MayHold(Peer member, uint32_t vnode, const ClusterView& view) const {
   std::lock_guard lock(mutex_);
   if (epoch_ != view.epoch() || eligible_.empty()) return true;
-  const Sets& sets = settings_.rules.former_stand_ins ? sets_ : eligible_;
+  const Sets& sets = Sabotaged(settings_.rules.former_stand_ins) ? eligible_ : sets_;
   const auto found = sets.find(IdOfHolder(member, view));
   return found == sets.end() || (found->second[vnode / 8] >> vnode % 8 & 1) != 0;
 }

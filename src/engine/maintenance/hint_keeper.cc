@@ -38,7 +38,7 @@ void HintKeeper::OnHint(LinkId link, const Hint& hint, const Turn& turn) {
   // only until it has told for which vnodes it does.
   const bool is_eligible = StandIns::AreAllEligible(*turn.view) ||
                            StandIns::Eligible(*turn.view, vnode).Has(kSelf) ||
-                           !deps_.settings.rules.fixed_stand_ins;
+                           Sabotaged(deps_.settings.rules.fixed_stand_ins);
   if (!is_dead && !deps_.disk.failed() && !deps_.disk.full()) {
     std::lock_guard lock(deps_.stripes.OfVnode(vnode).mutex());
     if (deps_.cluster.IsDisplaced(hint.key)) return;
@@ -91,7 +91,7 @@ void HintKeeper::Deliver(const std::string& target, const Turn& turn) {
     // All that was let go of is younger than it, as the Settler asks for hints first
     // (maintenance/settler.h): so it is as good as if it was gathered now.
     const uint64_t as_of = deps_.clock.Peek(turn.now_ms);
-    if (!deps_.settings.rules.hints_until_ack) {
+    if (Sabotaged(deps_.settings.rules.hints_until_ack)) {
       deps_.hints.Drop(target, due->key, due->number);
     }
     const uint64_t id = delivery_.OnSent({target, due->key, due->number}, due->bytes, turn.now_ms);
@@ -114,7 +114,7 @@ std::optional<Peer> HintKeeper::AddresseeOf(const std::string& target, const std
     return view.TakesCopies(peer) && !view.refuses_writes(peer) ? std::optional(peer)
                                                                 : std::nullopt;
   }
-  if (!deps_.settings.rules.hints_for_all) ids.resize(1);
+  if (Sabotaged(deps_.settings.rules.hints_for_all)) ids.resize(1);
   if (!ids.empty()) deps_.hints.Readdress(target, key, ids);
   return std::nullopt;
 }

@@ -70,7 +70,7 @@ void RangeSource::AddPage(const RangeRead& read, uint64_t sequence, Page&& page,
 bool RangeSource::IsShown(uint32_t vnode, uint64_t sequence, const std::string& key,
                           const Record& stored) {
   const bool has_own_write = stored.context.TimeOf(deps_.clock.actor()) != 0;
-  if (!has_own_write || !deps_.settings.rules.stream_shown) return true;
+  if (!has_own_write || Sabotaged(deps_.settings.rules.stream_shown)) return true;
   Stripe& stripe = deps_.stripes.OfVnode(vnode);
   std::lock_guard lock(stripe.mutex());
   const CachedRecord* entry = stripe.Borrow(key);

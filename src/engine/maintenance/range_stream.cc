@@ -186,7 +186,7 @@ void RangeStream::OnRecords(Streams::iterator found, RangeFrame&& frame, const T
 
   auto& items = stream.frame.items;
   if (std::ranges::all_of(items, &RangeFrame::Item::is_decided) ||
-      !deps_.settings.rules.stream_witnesses)
+      Sabotaged(deps_.settings.rules.stream_witnesses))
     return ReadOwn(found, turn);
   const auto witnesses = WitnessesFor(stream.range, *turn.view);
   if (!witnesses.has_value())
@@ -209,7 +209,7 @@ void RangeStream::ReadOwn(Streams::iterator found, const Turn& turn) {
   Stream& stream = found->second;
   stream.awaits = Awaits::kDisk;
   stream.sequence = deps_.store.last_sequence();
-  if (stream.frame.items.empty() || !deps_.settings.rules.stream_merges)
+  if (stream.frame.items.empty() || Sabotaged(deps_.settings.rules.stream_merges))
     return OnOwn(found, {}, turn);
   const auto on_page = [this, id = stream.read.id](Page&& own, const Turn& then) {
     if (const auto read = FindRead(id); read != streams_.end()) OnOwn(read, own, then);
@@ -258,7 +258,7 @@ size_t RangeStream::MergeFrame(Stream& stream, const Page& own, const Turn& turn
   });
   Stripe& stripe = deps_.stripes.OfVnode(stream.range.vnode);
   std::lock_guard lock(stripe.mutex());
-  if (stream.frame.as_of < stripe.fence() && rules.stream_fences) return 0;
+  if (stream.frame.as_of < stripe.fence() && !Sabotaged(rules.stream_fences)) return 0;
   Uncommitted added{.vnode = stream.range.vnode, .keys = {}};
   std::vector<Stripe::Writing> writings;
   writings.reserve(stream.frame.items.size());

@@ -124,7 +124,7 @@ void Reaper::OnPage(const Page& entries, const Turn& turn) {
 
 // If the node that stages the tree dies, nothing tells of that: it has to be looked at again.
 void Reaper::AskAnchor(const Turn& turn) {
-  if (!deps_.settings.rules.heed_anchors) return AskOwner(turn);
+  if (Sabotaged(deps_.settings.rules.heed_anchors)) return AskOwner(turn);
   const RecordKeyFields page = *SplitRecordKey(pages_.front());
   const PageName name = *PageName::Decode(page.key);
   const std::string anchor = AnchorOf(name.tree, name.owner);
@@ -143,7 +143,8 @@ void Reaper::AskOwner(const Turn& turn) {
   const RecordKeyFields page = *SplitRecordKey(pages_.front());
   const std::string_view args[] = {ReapRow().name, OwnerOf(page.key, page.db), page.key};
   const auto reap = LocateCommand(turn.topology(), {&ReapRow(), args, WithoutPageFlag(page.db)});
-  if (!deps_.settings.rules.confirm_owners) return OnToldOfTree(OwnWordOnTree(*reap), turn);
+  if (Sabotaged(deps_.settings.rules.confirm_owners))
+    return OnToldOfTree(OwnWordOnTree(*reap), turn);
   const auto hear = [this](JobResult&& result, const Turn& then) {
     OnToldOfTree(result.reply, then);
   };

@@ -135,7 +135,8 @@ Settler::Round Settler::NewRound(const ReplicaSet& replicas, uint32_t tries,
   for (Peer peer : view.members()) {
     if (replicas.Has(peer)) {
       if (view.IsVacant(peer)) round.told.push_back(peer);
-    } else if (peer != kSelf && view.link_up(peer) && deps_.settings.rules.hints_hold_floors) {
+    } else if (peer != kSelf && view.link_up(peer) &&
+               !Sabotaged(deps_.settings.rules.hints_hold_floors)) {
       round.silent.push_back(peer);
     }
   }
@@ -143,13 +144,15 @@ Settler::Round Settler::NewRound(const ReplicaSet& replicas, uint32_t tries,
 }
 
 bool Settler::HasReplicas(const ReplicaSet& replicas, const ClusterView& view) const {
-  if (!deps_.settings.rules.settle_with_all) return replicas.IsMajority(view.AliveOf(replicas));
+  if (Sabotaged(deps_.settings.rules.settle_with_all))
+    return replicas.IsMajority(view.AliveOf(replicas));
   return std::ranges::all_of(replicas, [&](Peer p) { return view.alive(p) || view.IsVacant(p); });
 }
 
 // A member that is no replica, cannot be asked, and may not be passed over.
 std::optional<Peer> Settler::FindAwaited(uint32_t vnode, const ClusterView& view) const {
-  if (view.are_all_alive() || !deps_.settings.rules.hints_hold_floors) return std::nullopt;
+  if (view.are_all_alive() || Sabotaged(deps_.settings.rules.hints_hold_floors))
+    return std::nullopt;
   for (Peer peer : view.members()) {
     if (view.link_up(peer) || view.IsVacant(peer) || view.ReplicasOf(vnode).Has(peer)) continue;
     if (!IsMemberGone(view, peer) || deps_.hint_holders.MayHold(peer, vnode, view)) return peer;
@@ -226,7 +229,7 @@ std::vector<Settler::Round> Settler::RoundsFor(std::vector<std::string> keys, ui
 }
 
 RollbackGuard::OwnMark Settler::OwnMark() {
-  const bool marks = deps_.guard.is_on() && deps_.settings.rules.mark_tombstones;
+  const bool marks = deps_.guard.is_on() && !Sabotaged(deps_.settings.rules.mark_tombstones);
   return marks ? deps_.guard.MarkNow() : RollbackGuard::OwnMark();
 }
 
@@ -241,7 +244,7 @@ void Settler::AskForRounds(std::vector<Round> rounds, const Turn& turn) {
     round.fence = deps_.clock.Name(turn.now_ms) + 1;
     round.until_ms = turn.now_ms + kSettleAnswerMs;
     SettleAsk ask{++last_id_, round.items, round.fence, round.replicas.epoch()};
-    if (rules.veto_passing_over && rules.hints_hold_floors)
+    if (!Sabotaged(rules.veto_passing_over) && !Sabotaged(rules.hints_hold_floors))
       ask.passed_over = PassedOver(round.replicas, *turn.view);
     for (Peer peer : round.replicas) {
       if (peer != kSelf) turn.out->sends.push_back({peer, turn.loop, ask});
@@ -265,7 +268,7 @@ void Settler::OnPolled(Peer from, const SettleTell& tell, const Turn& turn) {
     const auto& [id, round] = *each;
     if (round.poll == 0 || round.poll != tell.id) return;
     if (std::ranges::count(round.silent, from) == 0) continue;
-    if (tell.others.empty() || !deps_.settings.rules.heed_polls) {
+    if (tell.others.empty() || Sabotaged(deps_.settings.rules.heed_polls)) {
       OnSettleTell(from, {id, {}, tell.clock}, turn);
     } else {
       turn.out->sends.push_back(
@@ -324,7 +327,8 @@ void Settler::SendIfWhole(Answer& answer, const Turn& turn) {
 
 bool Settler::HasAll(const Round& round) const {
   const size_t others = round.replicas.size() - 1;
-  const size_t need = deps_.settings.rules.settle_with_all ? others : round.replicas.Majority() - 1;
+  const size_t need =
+      Sabotaged(deps_.settings.rules.settle_with_all) ? round.replicas.Majority() - 1 : others;
   return round.told.size() >= need && round.silent.empty();
 }
 

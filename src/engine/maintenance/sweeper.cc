@@ -64,11 +64,11 @@ void Sweeper::OnTick(const Turn& turn) {
 
 void Sweeper::BeginDecisions(const Turn& turn) {
   decisions_ms_ = turn.now_ms + kDecisionsMs;
-  const bool keeps = deps_.settings.rules.keep_decisions;
+  const bool keeps = !Sabotaged(deps_.settings.rules.keep_decisions);
   const ClusterView& view = *turn.view;
   // No decision excuses a member that is a replica of everything.
-  const bool may_excuse =
-      view.members().size() > view.replicas() || !deps_.settings.rules.await_share_replicas;
+  const bool may_excuse = view.members().size() > view.replicas() ||
+                          Sabotaged(deps_.settings.rules.await_share_replicas);
   std::vector<Peer> members, absent;
   for (const Peer peer : view.members()) {
     if (!view.IsVacant(peer))
@@ -100,10 +100,10 @@ void Sweeper::BeginExpired(const Turn& turn) {
   next_ms_ = turn.now_ms + kIdleMs;
   const uint64_t left_ms = std::exchange(left_ms_, UINT64_MAX);
   const Rules& rules = deps_.settings.rules;
-  const uint64_t late_ms =
-      deps_.stripes.expiry_column().BeginSweep(rules.spare_late_expiries ? turn.time_ms : 0);
+  const uint64_t late_ms = deps_.stripes.expiry_column().BeginSweep(
+      Sabotaged(rules.spare_late_expiries) ? 0 : turn.time_ms);
   if (TakeHasMergesDue()) LookForMerges(turn);  // takes each stripe's lock
-  if (rules.sweep_durable) pass_sequence_ = deps_.store.last_sequence();
+  if (!Sabotaged(rules.sweep_durable)) pass_sequence_ = deps_.store.last_sequence();
   if (turn.now_ms >= from_start_ms_) {
     from_start_ms_ = turn.now_ms + kSweepFromStartMs;
     from_.clear();
@@ -209,8 +209,9 @@ void Sweeper::OnOneDone(const Turn& turn) {
 bool Sweeper::ExpiresByWrite(std::string_view record_key, const Turn& turn) {
   if ((deps_.channels.wanted_events() & EventBit('x')) == 0) return false;
   const ReplicaSet& replicas = turn.view->ReplicasOf(turn.view->VnodeOfRecordKey(record_key));
-  return deps_.settings.rules.expire_by_write && deps_.events.DeliveryIn(*turn.view) != nullptr &&
-         DbOf(record_key) != kOwnDatabase && replicas.size() > 1 && replicas.Has(kSelf);
+  return !Sabotaged(deps_.settings.rules.expire_by_write) &&
+         deps_.events.DeliveryIn(*turn.view) != nullptr && DbOf(record_key) != kOwnDatabase &&
+         replicas.size() > 1 && replicas.Has(kSelf);
 }
 
 Sweeper::Burial Sweeper::Sweep(const Entry& expired, const Source& source, const Turn& turn) {
@@ -239,7 +240,7 @@ Sweeper::Burial Sweeper::BuryHere(const Entry& expired, const Source& source, co
   const uint64_t ms = fields->expires_ms;
   if (ms >= kExpiryOfDone && DbOf(key) != kOwnDatabase)
     return Burial::kDone;  // in thousands of years
-  const bool is_decision = ms >= kExpiryOfDone && deps_.settings.rules.keep_decisions;
+  const bool is_decision = ms >= kExpiryOfDone && !Sabotaged(deps_.settings.rules.keep_decisions);
   if (is_decision && IsAwaited(entry->record, ms - kExpiryOfDone, turn)) return Burial::kDone;
   const Version* live = NewestLive(entry->record, turn.time_ms);
   const bool has_fields_due = live != nullptr && CollectionHead::Of(*live).due_ms == ms;

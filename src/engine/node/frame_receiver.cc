@@ -111,8 +111,8 @@ void FrameReceiver::Answer(AckFrame ack, uint64_t after, bool is_framed, const T
 std::optional<HeldRecords> FrameReceiver::FindOrDefer(Stripe& stripe, Guarded& write) {
   std::vector<std::string> copies;
   return deps_.loader.FindGroupInOrder(stripe, KeysOfWrite(write, &copies), [&] {
-    if (!deps_.rules.ack_no_pending) Acknowledge(write.id, AckFrame::kTakenBefore, 0);
-    if (!deps_.rules.nack_no_pending) ack_.refused.emplace_back().id = write.id;
+    if (Sabotaged(deps_.rules.ack_no_pending)) Acknowledge(write.id, AckFrame::kTakenBefore, 0);
+    if (Sabotaged(deps_.rules.nack_no_pending)) ack_.refused.emplace_back().id = write.id;
     return [this, from = from_, link = link_, pending = std::move(write)](const Turn& then) {
       resubmit_(from, link, pending, then);
     };
@@ -135,7 +135,7 @@ void FrameReceiver::GuardOne(Stripe& stripe, const Entry& entry, const Turn& tur
   GuardResult result = Guard(stripe, held->entries(), entry.vnode, std::move(write),
                              deps_.clock.last(), {rules.grants, rules.guard, rules.outline_groups});
   using What = GuardResult::What;
-  if (result.what == What::kRefused && rules.ack_only_taken)
+  if (result.what == What::kRefused && !Sabotaged(rules.ack_only_taken))
     return Refuse(std::move(*result.refusal), result.after);
   if (result.what == What::kKnown || result.what == What::kRefused)
     return Acknowledge(id, AckFrame::kTakenBefore, result.after);
@@ -143,7 +143,7 @@ void FrameReceiver::GuardOne(Stripe& stripe, const Entry& entry, const Turn& tur
   if (expires) deps_.counters.NoteExpired();
   Acknowledge(id, AckFrame::kTaken, result.after);
   if (result.what == What::kKept) return;
-  if (rules.settle_present) deps_.generations.OnGuardedWrite(entry.vnode, time);
+  if (!Sabotaged(rules.settle_present)) deps_.generations.OnGuardedWrite(entry.vnode, time);
   ++record->pins;
   batch_.push_back({&stripe, record, std::move(result.next)});
   taken_.push_back(&entry);
@@ -151,7 +151,7 @@ void FrameReceiver::GuardOne(Stripe& stripe, const Entry& entry, const Turn& tur
 
 // The guard has to see the frame's earlier writes of the same keys.
 bool FrameReceiver::FitsBatch(const Guarded& write, const CachedRecord* record) const {
-  if (!deps_.rules.guard_in_order) return true;
+  if (Sabotaged(deps_.rules.guard_in_order)) return true;
   return !write.IsKeptAside() && batch_.size() < kBatchWritesMax &&
          std::ranges::count(batch_, record, &Stripe::Writing::entry) == 0;
 }

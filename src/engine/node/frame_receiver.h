@@ -23,7 +23,7 @@
 #include "message/frame_messages.h"
 #include "message/record_messages.h"
 #include "replica/changes.h"
-#include "request/settings.h"
+#include "request/rules.h"
 #include "request/turn.h"
 #include "state/cache_generations.h"
 #include "state/cluster_state.h"

@@ -446,7 +446,8 @@ void Node::OnNack(Peer from, const Nack& nack, const Turn& turn) {
 void Node::OnAckFrame(Peer from, const AckFrame& ack, const Turn& turn) {
   for (Nack nack : ack.refused) {
     OnNack(from, nack, turn);
-    for (size_t i = 0; !shared_.settings().rules.refuse_alone && i < ack.taken.size(); ++i) {
+    for (size_t i = 0; Sabotaged(shared_.settings().rules.refuse_alone) && i < ack.taken.size();
+         ++i) {
       nack.id = EntryId(ack.id, i);
       OnNack(from, nack, turn);
     }

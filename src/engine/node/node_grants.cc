@@ -142,7 +142,8 @@ void Node::AnswerPrepare(Peer from, LinkId link, const Prepare& prepare, const T
     after = std::max(after, stripe.grants_sequence());
     if (!answer.granted || !item.root.has_value()) continue;
     const auto root = stripe.RootOf(turn.view->topology().SlotsOf(item.vnode));
-    prepared.items.back().same = root == item.root || !shared_.settings().rules.equal_roots;
+    prepared.items.back().same =
+        root == item.root || Sabotaged(shared_.settings().rules.equal_roots);
     if (prepared.items.back().same) after = shared_.store().last_sequence();
   }
   AnswerLink(link, {std::move(prepared), after}, turn);

@@ -83,8 +83,8 @@ void Node::OnAskMessage(Peer from, LinkId link, const Ask& ask, const Turn& turn
     answered.after = std::max(answered.after, kept.after);
   }
   const uint64_t holder = stripe.grants().Of(*vnode).holder;
-  tell.not_granted =
-      ask.primary.has_value() && holder != *ask.primary && rules.grants && rules.granters_base;
+  tell.not_granted = ask.primary.has_value() && holder != *ask.primary &&
+                     !Sabotaged(rules.grants) && !Sabotaged(rules.granters_base);
   if (ask.step) tell.step = step_joiner_.Tell(from, *vnode, turn);
   AnswerLink(link, std::move(answered), turn);
 }

@@ -131,7 +131,7 @@ bool BaseRecords::MayRun(size_t i, uint64_t sent, const Attempt& attempt, uint64
 }
 
 Dot BaseRecords::HeadOf(size_t i, const Rules& rules) const {
-  const bool may_be_gone = (*this)[i].versions.empty() && rules.heed_collected;
+  const bool may_be_gone = (*this)[i].versions.empty() && !Sabotaged(rules.heed_collected);
   return kindred::HeadOf((*this)[i], may_be_gone ? stripe_.ForgottenUpTo(entries_[i]->key()) : 0);
 }
 

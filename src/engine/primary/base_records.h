@@ -18,7 +18,7 @@
 #include "quorum/read_tally.h"
 #include "replica/stripe.h"
 #include "request/operation.h"
-#include "request/settings.h"
+#include "request/rules.h"
 #include "store/keys.h"
 
 namespace kindred {

@@ -72,11 +72,11 @@ void BatchRun::RunOne(Operation& operation) {
   pages.set_fuel_max(parts_.node.settings.loop_fuel_max);
   const bool counts = parts_.replier.Prepare(operation, drafts_, how, turn_, guess, &pages);
   if (pages.is_long()) return OnLong(operation);
-  if (pages.missed() > 0 && parts_.node.settings.rules.void_missed_pages) {
+  if (pages.missed() > 0 && !Sabotaged(parts_.node.settings.rules.void_missed_pages)) {
     std::ranges::move(pages.missed_keys(), std::back_inserter(missed_));
     return work_.missed_by.resize(missed_.size(), &operation);
   }
-  if (counts || !parts_.node.settings.rules.widen_scripts) return OnRan(operation);
+  if (counts || Sabotaged(parts_.node.settings.rules.widen_scripts)) return OnRan(operation);
   // What it has done stays in the drafts, as the best guess for those behind it.
   if (NoteMissed(operation)) return;
   // Behind one that has missed something its wants may rest on a wrong guess.
@@ -87,8 +87,8 @@ void BatchRun::RunOne(Operation& operation) {
 // A marker overtakes nothing. That will not do where a read has met an undecided version; nor where
 // another node's run of the same script, with other discovered keys, has to lose to this one.
 void BatchRun::OnRan(Operation& operation) {
-  has_retry_ =
-      has_retry_ || (operation.job.attempt.is_retry && parts_.node.settings.rules.record_retries);
+  has_retry_ = has_retry_ || (operation.job.attempt.is_retry &&
+                              !Sabotaged(parts_.node.settings.rules.record_retries));
   const std::span<const size_t> touched = drafts_.touched();
   const std::span<const size_t> declared = touched.first(operation.job.commands->keys.size());
   const auto is_changed = [this](size_t place) { return drafts_[place].changed(); };
@@ -167,7 +167,7 @@ void BatchRun::Discover(std::string_view key, uint8_t db) {
   const uint64_t since = parts_.grants.SinceOf(work_.vnode);
   const bool is_fresh = work_.replicas.size() == 1 || parts_.grants.IsFresh(work_.vnode) ||
                         (since != 0 && entry->fresh_since == since);
-  if (is_fresh || !rules.discover_fresh) Join(entry);
+  if (is_fresh || Sabotaged(rules.discover_fresh)) Join(entry);
 }
 
 bool BatchRun::Join(CachedRecord* entry) {

@@ -35,7 +35,7 @@ void BatchRun::Return(Operation& operation, FailureReason why) {
 // history, and what it lets through is nearly everything.
 bool BatchRun::IsFirstRun(const Operation& operation) {
   const Attempt& attempt = operation.job.attempt;
-  if (operation.job.once.sent == 0 || !parts_.node.settings.rules.run_once) return true;
+  if (operation.job.once.sent == 0 || Sabotaged(parts_.node.settings.rules.run_once)) return true;
   if (!attempt.empty()) {
     if (operation.job.sender == kSelf) return true;  // it is retried only when it has ended
     if (parts_.replier.MayFollowRetry(attempt)) return false;
@@ -57,8 +57,8 @@ bool BatchRun::IsRetryToRun(Operation& operation) {
     Return(operation, FailureReason::kLacksHistory);
   } else if (past.outcome.has_value()) {
     Commit(operation, *past.outcome, std::move(past.reply));
-    if (!rules.commit_replays) parts_.replier.AnswerDone(operation, 0, turn_);
-  } else if (past.gap.has_value() && rules.heed_horizon) {
+    if (Sabotaged(rules.commit_replays)) parts_.replier.AnswerDone(operation, 0, turn_);
+  } else if (past.gap.has_value() && !Sabotaged(rules.heed_horizon)) {
     AskForHistory({*past.gap, operation.job.attempt.since});
     Return(operation, FailureReason::kLacksHistory);
   } else {

@@ -75,7 +75,7 @@ Changes::Place FrameSender::Enter(const std::shared_ptr<SentFrame>& frame,
 Changes::Place FrameSender::Add(const Write& write, const Turn& turn) {
   const bool may_share = write.replicas.Majority() > 1 &&
                          write.replicas.epoch() == turn.view->dealt_epoch() &&
-                         parts_.settings.rules.whole_groups;
+                         !Sabotaged(parts_.settings.rules.whole_groups);
   if (!may_share || IsTooLargeForFrame(write)) return AddAlone(write, turn);
   OpenFrame& frame = open_[parts_.stripes.LaneOfVnode(write.vnode)];
   if (frame.sent != nullptr && frame.view_version != turn.view->version()) Send(frame, turn);
@@ -119,7 +119,7 @@ void FrameSender::SendAlone(Peer to, const Changes::Place& place, Guarded write,
   write.of_epoch = quorum.replicas.epoch();
   write.standing = parts_.changes.StandingFor(to);
   write.to_reader = quorum.HasReader(to);
-  if (parts_.settings.rules.whole_groups || write.items.size() == 1)
+  if (!Sabotaged(parts_.settings.rules.whole_groups) || write.items.size() == 1)
     return turn.out->sends.push_back({to, frame.lane, std::move(write)});
   for (const Guarded::Item& item : write.items)
     turn.out->sends.push_back(

@@ -48,7 +48,7 @@ void GuardedWrite::Send(Guarded& message, std::span<const Change> patches,
 }
 
 void GuardedWrite::LogOwn(Guarded& message, std::span<const Change> patches) {
-  const bool last = deps_.node.settings.rules.own_copy_last;
+  const bool last = !Sabotaged(deps_.node.settings.rules.own_copy_last);
   if (!is_kept_aside_) {
     if (!patches.empty() && replicas().size() > 1)
       message_ = std::make_shared<const Guarded>(message);
@@ -86,8 +86,9 @@ bool GuardedWrite::SendWhole(Peer to, const Turn& turn) {
 // As a replica, this node would take it.
 bool GuardedWrite::OwnMayTake() const {
   const Rules& rules = deps_.node.settings.rules;
-  if (!rules.own_copy_last) return true;
-  const GuardRules guard{rules.grants && replicas().size() > 1, rules.guard};
+  if (Sabotaged(rules.own_copy_last)) return true;
+  const GuardRules guard{
+      .grants = rules.grants, .guard = rules.guard, .is_only_replica = replicas().size() <= 1};
   const std::vector<Dot> none;
   const std::vector<Dot>& concluded = is_kept_aside_ ? message_->concluded : none;
   for (size_t i = 0; i < entries_.size(); ++i) {
@@ -105,7 +106,7 @@ GuardedWrite::Outcome GuardedWrite::Evaluate(const Turn& turn) {
   if (!is_sent()) return Outcome::kOpen;
   const bool is_part = is_kept_aside_ && !message_->decision.empty();
   const bool own_would_do = !tally_.own() && !withdrawn_ && tally_.OwnWouldDo() && OwnMayTake();
-  const bool waits_for_readers = deps_.node.settings.rules.leases_hold_writes &&
+  const bool waits_for_readers = !Sabotaged(deps_.node.settings.rules.leases_hold_writes) &&
                                  (own_would_do || tally_.Decided()) &&
                                  tally_.MayBeReadStale(turn.steady_us);
   if (waits_for_readers) return Outcome::kOpen;
@@ -146,7 +147,7 @@ bool GuardedWrite::IsOverByFlush(const Turn& turn) const {
 // Others may have more of its keys than this node shows.
 void GuardedWrite::Doubt() {
   deps_.grants.Doubt(vnode_);
-  if (deps_.node.settings.rules.doubt_invalidates) deps_.node.generations.Leave(vnode_);
+  if (!Sabotaged(deps_.node.settings.rules.doubt_invalidates)) deps_.node.generations.Leave(vnode_);
 }
 
 // While a share was kept the vnode may have been another's.
@@ -174,7 +175,8 @@ void GuardedWrite::Settle(const Turn& turn) {
     deps_.node.clock.Settle(keys_[i].dot.time, true, own ? sequence_ : 0);
   }
   if (is_kept_aside_) TellReplicas(message_->concluded, turn);
-  if (kept_ && !deps_.node.settings.rules.forget_shares) deps_.stripe.LogEntry(entries_, message_);
+  if (kept_ && Sabotaged(deps_.node.settings.rules.forget_shares))
+    deps_.stripe.LogEntry(entries_, message_);
 }
 
 void GuardedWrite::TellReplicas(const std::vector<Dot>& concluded, const Turn& turn) const {

@@ -35,7 +35,7 @@ uint64_t HorizonOf(const PrimaryParts& parts, const Turn& turn) {
 // While links are broken only the primary asks for a vnode, and only if a majority answers it. The
 // questions of a node that gets no answers may still arrive, and each would end another's grant.
 bool MayCompete(const Rules& rules, uint32_t vnode, const ClusterView& view) {
-  if (view.cuts().empty() || !rules.first_alive_is_primary) return true;
+  if (view.cuts().empty() || Sabotaged(rules.first_alive_is_primary)) return true;
   PeerList answering;
   for (Peer peer : view.ReplicasOf(vnode)) {
     if (view.responds(peer) || view.stands_aside(peer)) answering.push_back(peer);
@@ -80,7 +80,7 @@ bool HeldGrants::Has(uint32_t vnode, const Turn& turn) const {
 }
 
 uint64_t HeldGrants::SinceOf(uint32_t vnode) const {
-  if (!parts_.settings.rules.grants) return 1;
+  if (Sabotaged(parts_.settings.rules.grants)) return 1;
   Held* const held = Find(vnode);
   return held == nullptr ? 0 : held->since;
 }
@@ -132,7 +132,7 @@ bool HeldGrants::Want(uint32_t vnode, uint64_t work, const Turn& turn) {
 }
 
 void HeldGrants::WantForReads(uint32_t vnode, const Turn& turn) {
-  if (!parts_.settings.rules.grants || !IsPrimary(vnode, turn)) return;
+  if (Sabotaged(parts_.settings.rules.grants) || !IsPrimary(vnode, turn)) return;
   Held& held = Of(vnode);
   const bool lately = turn.now_ms < held.asked_ms + parts_.settings.grant_tenure_ms;
   if (held.round == 0 && !lately && MayAsk(vnode, held, turn)) Ask({vnode}, turn);
@@ -187,7 +187,8 @@ bool HeldGrants::IsAnothers(const Grant& grant, const Turn& turn) const {
 
 // Whoever is not the primary any more lets its grants run out: the one who is asks for them.
 bool HeldGrants::IsPrimary(uint32_t vnode, const Turn& turn) const {
-  return turn.view->PrimaryOf(vnode) == kSelf || !parts_.settings.rules.first_alive_is_primary;
+  return turn.view->PrimaryOf(vnode) == kSelf ||
+         Sabotaged(parts_.settings.rules.first_alive_is_primary);
 }
 
 bool HeldGrants::IsWaitedFor(const Held& held) const {
@@ -211,7 +212,7 @@ uint64_t HeldGrants::LengthMs(const Held& held, uint64_t now, const Turn& turn) 
 // the time a clock does not run by itself, and a millisecond has room for 65,536 dots.
 uint64_t HeldGrants::UntilToAsk(const Held& held, uint64_t from, const Turn& turn) const {
   const uint64_t until = from + TimeOfMs(LengthMs(held, from, turn));
-  if (!parts_.settings.rules.bound_takeovers) return until;
+  if (Sabotaged(parts_.settings.rules.bound_takeovers)) return until;
   return std::min(until, std::max(HorizonOf(parts_, turn), from + TimeOfMs(1)));
 }
 
@@ -315,7 +316,7 @@ void HeldGrants::OnAnswered(uint32_t vnode, const Turn& turn) {
     if (std::ranges::any_of(held.awaited, has_refused) && held.refused++ == 0) {
       return Ask({vnode}, turn);  // for a later time, which it has named
     }
-    const bool careless = !parts_.settings.rules.notice_broken_grant && held.since != 0;
+    const bool careless = Sabotaged(parts_.settings.rules.notice_broken_grant) && held.since != 0;
     if (since > held.since && !careless) held.since = since;
     if (held.same.Has(kSelf) && held.replicas.IsMajority(held.same)) held.fresh_since = held.since;
     held.until = held.asked_until;

@@ -84,9 +84,9 @@ class KeyQueues {
     absl::flat_hash_set<const Item*> passed;  // an item with many keys is met at each of them
     while (!to_visit.empty()) {
       const std::list<ItemPtr>& waiting = Of(to_visit.back()).waiting;
-      const ItemPtr next = waiting.empty() ? nullptr
-                           : keeps_order_  ? waiting.front()
-                                           : waiting.back();
+      const ItemPtr next = waiting.empty()           ? nullptr
+                           : Sabotaged(keeps_order_) ? waiting.back()
+                                                     : waiting.front();
       to_visit.pop_back();
       if (next == nullptr || (KeysOf(next).size() > 1 && !passed.insert(next.get()).second))
         continue;
@@ -228,7 +228,7 @@ class KeyQueues {
   bool IsNext(const ItemPtr& item, uint64_t holder) {
     return std::ranges::all_of(KeysOf(item), [&](Key key) {
       const Queue& queue = Of(key);
-      if (queue.holder == holder && !keeps_order_) return true;
+      if (queue.holder == holder && Sabotaged(keeps_order_)) return true;
       return (queue.holder == 0 || queue.holder == holder) && queue.waiting.front() == item;
     });
   }

@@ -57,7 +57,7 @@ bool NameItem(const PrimaryParts& parts, const BaseRecords& base, size_t i, uint
 
 HistoryEntry::Link LinkOf(const Guarded::Item& item, const BaseRecords& base, size_t i,
                           const Rules& rules) {
-  return {item.dot, rules.inherit_completions ? base.HeadOf(i, rules) : Dot()};
+  return {item.dot, Sabotaged(rules.inherit_completions) ? Dot() : base.HeadOf(i, rules)};
 }
 
 bool NameChanges(const PrimaryParts& parts, const BaseRecords& base, std::vector<Change> changes,
@@ -75,7 +75,7 @@ bool NameChanges(const PrimaryParts& parts, const BaseRecords& base, std::vector
   const auto is_changed = [&](size_t i) {
     return !changes.empty() && changes[i].what != Change::What::kNone;
   };
-  const bool names_all = changes.empty() || (!alone && parts.settings.rules.mark_reads);
+  const bool names_all = changes.empty() || (!alone && !Sabotaged(parts.settings.rules.mark_reads));
   message.items.reserve(base.size());
   for (size_t i = 0; i < base.size(); ++i) {
     if (!names_all && !is_changed(i)) continue;

@@ -51,8 +51,8 @@ void ChooseQuorum(Operation& operation, const Rules& rules, const ClusterView& v
   if (!operation.confirm) operation.need = static_cast<uint32_t>(job.WriteNeed(view));
   if (!operation.confirm && job.consistency.write.IsLocalQuorum()) {
     operation.is_local = (job.once.sent == 0 && job.SiteToWrite(view) != nullptr) ||
-                         (!rules.local_plain_only && job.commands->keys.size() == 1);
-    operation.awaits_site = !operation.is_local && rules.await_site;
+                         (Sabotaged(rules.local_plain_only) && job.commands->keys.size() == 1);
+    operation.awaits_site = !operation.is_local && !Sabotaged(rules.await_site);
   }
   const ReplicaSet& replicas = view.ReplicasOf(job.commands->vnode);
   if (!operation.is_local) operation.need = NeedOf(operation, replicas);
@@ -190,11 +190,12 @@ void Primary::NeedGrant(Work& work, const Turn& turn) {
   if (!work.replicas.Has(kSelf)) return PassOn(work, turn);
   // A node that stands aside does not take the vnode back for commands that came late.
   // Nor does a node compete for a vnode across a broken link.
-  const bool defers = parts_.cluster.stands_down() ||
-                      (!turn.view->cuts().empty() && parts_.settings.rules.first_alive_is_primary);
+  const bool defers =
+      parts_.cluster.stands_down() ||
+      (!turn.view->cuts().empty() && !Sabotaged(parts_.settings.rules.first_alive_is_primary));
   const bool is_anothers = defers && turn.view->PrimaryOf(work.vnode) != kSelf;
   if (is_anothers && !grants_.Has(work.vnode, turn)) return PassOn(work, turn);
-  const bool is_free = work.replicas.size() == 1 || !parts_.settings.rules.grants;
+  const bool is_free = work.replicas.size() == 1 || Sabotaged(parts_.settings.rules.grants);
   if (is_free || grants_.Want(work.vnode, work.number, turn)) return NeedBase(work, turn);
   work.state = State::kGrant;
 }

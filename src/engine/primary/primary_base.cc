@@ -17,7 +17,7 @@ void Primary::NeedBase(Work& work, const Turn& turn) {
   work.base.ForgetOthers();
   work.has_asked = alone;
   if (AwaitsConclusion(work, turn)) return;
-  const bool asks = !alone && !fresh && parts_.settings.rules.quorum_base;
+  const bool asks = !alone && !fresh && !Sabotaged(parts_.settings.rules.quorum_base);
   asks ? AskOthers(work, State::kBase, turn) : Compute(work, alone, turn);
 }
 
@@ -76,7 +76,7 @@ void Primary::OnTell(Peer from, Tell tell, const Turn& turn) {
 // remembered here, so whatever comes to a key before the conclusion has to ask again. If this is a
 // conclusion, a larger one takes its place.
 bool Primary::AwaitsConclusion(Work& work, const Turn& turn) {
-  if (!parts_.settings.rules.conclude_groups) return false;
+  if (Sabotaged(parts_.settings.rules.conclude_groups)) return false;
   std::vector<UndecidedGroup> groups = work.batch.front()->concludes;
   const size_t known = groups.size();
   work.lacks_group = false;

@@ -113,7 +113,7 @@ void Primary::Compute(Work& work, bool validated, const Turn& turn) {
 // Whether a minority may hold an undecided write that has given an expired key more time. It would
 // take effect if the write that deletes the key were lost.
 bool Primary::MayHaveRival(const Work& work, const Turn& turn) const {
-  if (work.replicas.size() == 1 || !parts_.settings.rules.expire_decided) return false;
+  if (work.replicas.size() == 1 || Sabotaged(parts_.settings.rules.expire_decided)) return false;
   for (size_t i = 0; i < work.base.size(); ++i) {
     const Version* const newest = Newest(work.base[i]);
     if (newest == nullptr || newest->kind == Kind::kTombstone || !newest->DeadAt(turn.time_ms))
@@ -203,7 +203,7 @@ void Primary::Requeue(Work& work) {
   for (auto each = work.batch.rbegin(); each != work.batch.rend(); ++each) {
     if ((*each)->answered) continue;
     (*each)->has_returned = true;
-    const bool is_last = !parts_.settings.rules.return_to_front && queues_.Add(*each);
+    const bool is_last = Sabotaged(parts_.settings.rules.return_to_front) && queues_.Add(*each);
     if (!is_last) queues_.AddFirst(*each);
   }
   End(work);

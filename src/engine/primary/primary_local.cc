@@ -24,7 +24,8 @@ void Primary::StartLocal(Work& work, const Turn& turn) {
   if (!site->IsMajority(turn.view->ReachableOf(*site)))
     return EndWithoutQuorum(work, Outcome::kRefused, turn);
   work.base.ForgetOthers();
-  if (site->size() == 1 || !parts_.settings.rules.local_base) return WriteLocal(work, turn);
+  if (site->size() == 1 || Sabotaged(parts_.settings.rules.local_base))
+    return WriteLocal(work, turn);
   AskOthers(work, State::kBase, turn);
 }
 
@@ -56,7 +57,7 @@ bool Primary::MayHoldUpLocal(const Work& work, const Turn& turn) const {
 }
 
 bool Primary::MayHoldUpLocal(const Turn& turn) const {
-  return turn.now_ms < local_until_ms_ && parts_.settings.rules.yield_to_local;
+  return turn.now_ms < local_until_ms_ && !Sabotaged(parts_.settings.rules.yield_to_local);
 }
 
 bool Primary::HoldsUpLocal(const Work& work, const Turn& turn) const {

@@ -98,7 +98,7 @@ void Primary::QueueShare(const OperationPtr& share, const Turn& turn) {
   const Commands& commands = *share->job.commands;
   const CachedRecords others = Unlock(*share);
   const bool had_locks = others.size() < share->entries.size();
-  if (parts_.settings.rules.give_way && GivesWay(commands, others, *turn.view)) {
+  if (!Sabotaged(parts_.settings.rules.give_way) && GivesWay(commands, others, *turn.view)) {
     if (!commands.MayWrite() || !commands.watches.empty()) return replier_.AnswerNil(*share, turn);
     const uint64_t until_ms = std::min(share->deadline_ms, turn.DeadlineMs(kBlindWaitMs));
     share->full_deadline_ms = std::exchange(share->deadline_ms, until_ms);

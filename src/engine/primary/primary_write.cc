@@ -28,13 +28,13 @@ void Primary::Write(Work& work, std::vector<Change> changes, const Turn& turn) {
   }
   const bool alone = work.replicas.size() == 1;
   const uint64_t until =
-      alone || !parts_.settings.rules.grants ? UINT64_MAX : grants_.UntilOf(work.vnode);
+      alone || Sabotaged(parts_.settings.rules.grants) ? UINT64_MAX : grants_.UntilOf(work.vnode);
   NamedChanges named;
   // A marker's dot would cover an earlier write of this actor, and replace nothing of what that has
   // replaced where it was taken.
   const auto may_mark = [&](size_t key) {
     const bool is_unknown = unknown_.contains(work.base.entries()[key]->key());
-    return work.may_mark && !(is_unknown && parts_.settings.rules.mark_known_only);
+    return work.may_mark && (!is_unknown || Sabotaged(parts_.settings.rules.mark_known_only));
   };
   if (!NameChanges(parts_, work.base, std::move(changes), may_mark, alone, until, turn.now_ms,
                    &named)) {
@@ -104,7 +104,8 @@ void Primary::Evaluate(Work& work, const Turn& turn) {
 }
 
 void Primary::AnswerWritten(Work& work, const Turn& turn) {
-  if (turn.view->has_sites() && work.write->is_kept_aside() && parts_.settings.rules.site_barrier) {
+  if (turn.view->has_sites() && work.write->is_kept_aside() &&
+      !Sabotaged(parts_.settings.rules.site_barrier)) {
     for (const OperationPtr& operation : work.batch) {
       if (operation->awaits_site)
         operation->group_time = work.write->message().items.front().dot.time;
@@ -179,7 +180,7 @@ void Primary::OnNack(Peer from, const Changes::Place& place, const Nack& nack, c
   PendingWrite* const write = WriteAt(*place.frame, place.index);
   if (nack.lacks_base && write != nullptr && write->SendWhole(from, turn)) return;
   parts_.changes.OnNack(from, place);
-  if (parts_.settings.rules.conclude_groups) ConcludeTold(nack.undecided, from, turn);
+  if (!Sabotaged(parts_.settings.rules.conclude_groups)) ConcludeTold(nack.undecided, from, turn);
   if (write != nullptr) {
     if (nack.holder_is_another && write->replicas().Counts(from))
       grants_.GiveUp(write->vnode(), turn);

@@ -101,7 +101,8 @@ void UnguardedWrite::SendLocal(const ReplicaSet& site, const Record& base, bool 
   auto next = Compute(base, dot, buries, entry_.sequence, turn);
   if (!next.has_value()) return;
   WriteOwn(*std::move(next));
-  SendToReplicas(parts_.settings.rules.local_acks ? site : replicas_, entry_.record, true, turn);
+  SendToReplicas(Sabotaged(parts_.settings.rules.local_acks) ? replicas_ : site, entry_.record,
+                 true, turn);
 }
 
 void UnguardedWrite::SendWithStandIns(const StandIns& with, bool follows_unknown,
@@ -130,7 +131,7 @@ void UnguardedWrite::SendWithStandIns(const StandIns& with, bool follows_unknown
       !is_replica || (operation.job.consistency.context.has_value() && !base.versions.empty());
   Dot dot = {parts_.clock.actor(), parts_.clock.Name(turn.now_ms)};
   if (IsEdit(operation) && is_replica && follows_unknown) dot = UnderSecondActor(dot);
-  if (IsEdit(operation) && !is_replica && parts_.settings.rules.stand_in_actors)
+  if (IsEdit(operation) && !is_replica && !Sabotaged(parts_.settings.rules.stand_in_actors))
     dot = actors.Rename(dot, key, base.context);
   const auto next = Compute(base, dot, buries, std::max(entry_.sequence, kept.after), turn);
   if (!next.has_value()) return;
@@ -225,7 +226,7 @@ void UnguardedWrite::Evaluate(const Turn& turn) {
   // Readers of a majority may count on it only if it was written to as many.
   const bool holds_for_readers = !operation_->is_local &&
                                  operation_->need >= replicas_.Majority() &&
-                                 parts_.settings.rules.leases_hold_writes;
+                                 !Sabotaged(parts_.settings.rules.leases_hold_writes);
   if (holds_for_readers && tally_.MayBeReadStale(turn.steady_us)) return;
   replier_.AnswerReady({operation_}, tally_, std::max(entry_.sequence, hinted_), turn);
   if (operation_->answered || !tally_.AllAnswered()) return;

@@ -48,7 +48,7 @@ void SharedDrafts::Touch(size_t place) {
 }
 
 void SharedDrafts::Undo() {
-  if (!rules_.undo_void_runs) return;
+  if (Sabotaged(rules_.undo_void_runs)) return;
   for (size_t i = 0; i < before_.size(); ++i) At(touched_[i]).draft = std::move(before_[i]);
   before_.clear();
 }
@@ -94,7 +94,7 @@ void SharedDrafts::TakeComputed(const LongRun& run, const Call& call, ReplyWrite
 bool SharedDrafts::WatchesHold(const Commands& commands) {
   return std::ranges::all_of(commands.watches, [this](const Commands::Watch& watch) {
     const Draft& draft = At(touched_[watch.key]).draft;
-    if (draft.changed() && rules_.batch_watches) return false;
+    if (draft.changed() && !Sabotaged(rules_.batch_watches)) return false;
     return watch.state.IsUnchanged(draft.record(), now_ms_);
   });
 }
@@ -102,7 +102,7 @@ bool SharedDrafts::WatchesHold(const Commands& commands) {
 // Not what looks at siblings or replaces some of them, nor a node's own command: that has been
 // computed from the record as it is.
 bool SharedDrafts::SeeMerged(const Commands& commands) const {
-  return rules_.merge_edits &&
+  return !Sabotaged(rules_.merge_edits) &&
          std::ranges::any_of(commands.list, [this](const Commands::Command& command) {
            const CommandRow& row = *command.row;
            if ((row.flags & kFlagCollection) != 0 || row.kind == RowKind::kScript) return true;

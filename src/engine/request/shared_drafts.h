@@ -26,7 +26,7 @@
 #include "absl/functional/function_ref.h"
 #include "request/commands.h"
 #include "request/long_run.h"
-#include "request/settings.h"
+#include "request/rules.h"
 #include "script/script_context.h"
 #include "value/change.h"
 

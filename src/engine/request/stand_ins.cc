@@ -61,7 +61,7 @@ StandIns StandIns::Of(const ClusterView& view, uint32_t vnode, bool writes, cons
       writes ? all.away.size() : std::max(kAskedMax, all.replicas.size()) - all.replicas.size();
   const PeerList eligible = Eligible(view, vnode);
   const auto add = [&](Peer peer) {
-    if (writes && !eligible.Has(peer) && rules.fixed_stand_ins) return;
+    if (writes && !eligible.Has(peer) && !Sabotaged(rules.fixed_stand_ins)) return;
     const bool may_stand_in = peer == kSelf || (view.alive(peer) && view.link_up(peer));
     const bool is_fit = !replicas.Has(peer) && !view.IsFilling(peer) &&
                         !(writes && (view.refuses_writes(peer) || view.IsLeaving(peer)));
@@ -71,7 +71,7 @@ StandIns StandIns::Of(const ClusterView& view, uint32_t vnode, bool writes, cons
   };
   add(kSelf);
   for (uint16_t node : view.topology().PreferenceList(vnode)) add(view.PeerOfNode(node));
-  if (rules.sloppy_spans_zones && IsZoneIsolated(view, vnode, all)) all.others = {};
+  if (!Sabotaged(rules.sloppy_spans_zones) && IsZoneIsolated(view, vnode, all)) all.others = {};
   return all;
 }
 

@@ -15,7 +15,7 @@
 #include <cstdint>
 
 #include "request/cluster_view.h"
-#include "request/settings.h"
+#include "request/rules.h"
 
 namespace kindred {
 

@@ -27,7 +27,7 @@ bool MayRefill(const ClusterView& view, size_t index) {
 
 uint64_t LiveTimelineOf(const Identity& identity, const Rules& rules) {
   const std::vector<Timeline>& earlier = identity.witness.own.list;
-  return rules.new_timelines || earlier.empty() ? identity.timeline : earlier.back().id;
+  return !Sabotaged(rules.new_timelines) || earlier.empty() ? identity.timeline : earlier.back().id;
 }
 
 }  // namespace
@@ -68,9 +68,9 @@ LinkHistory RollbackGuard::Tell(std::string_view node_id) {
 std::string RollbackGuard::Admit(std::string_view node_id, const LinkHistory& theirs) {
   const auto view = cluster_.view();
   std::lock_guard lock(mutex_);
-  if (state_.given_up.contains(node_id) && settings_.rules.refuse_given_up)
+  if (state_.given_up.contains(node_id) && !Sabotaged(settings_.rules.refuse_given_up))
     return fmt::format("node {} was given up in a forced recovery", node_id);
-  if (HasVacancyOf(view->topology(), node_id) && settings_.rules.refuse_given_up)
+  if (HasVacancyOf(view->topology(), node_id) && !Sabotaged(settings_.rules.refuse_given_up))
     return fmt::format("node {} was given up, and has to be refilled", node_id);
   if (view->topology().IndexOf(node_id).has_value() || view->is_alone())
     TakeAmnestyLocked(theirs.amnesty);
@@ -86,13 +86,13 @@ std::string RollbackGuard::JudgeLocked(std::string_view node_id, const LinkHisto
                                        const ClusterView& view) {
   const std::optional<size_t> index = view.topology().IndexOf(node_id);
   const bool is_member = index.has_value();
-  const bool checks = settings_.rules.refuse_rollbacks;
+  const bool checks = !Sabotaged(settings_.rules.refuse_rollbacks);
   const TimelineMark seen = state_.MarkOf(NumberOfNode(node_id));
   const bool are_they_behind = checks && is_member && seen.timeline != theirs.live_timeline &&
                                !Timelines{theirs.timelines, theirs.position}.Contains(seen);
   const bool is_behind =
       checks && theirs.amnesty >= state_.amnesty && !state_.own.Contains(theirs.seen);
-  const bool is_given_up = theirs.has_given_up && settings_.rules.refuse_given_up;
+  const bool is_given_up = theirs.has_given_up && !Sabotaged(settings_.rules.refuse_given_up);
   const bool is_vacated = is_given_up && theirs.may_refill && theirs.known_address.empty();
 
   const std::string id(node_id);
@@ -124,8 +124,8 @@ std::string RollbackGuard::JudgeLocked(std::string_view node_id, const LinkHisto
 bool RollbackGuard::Refuses(std::string_view node_id) const {
   const bool is_vacated = HasVacancyOf(cluster_.view()->topology(), node_id);
   std::lock_guard lock(mutex_);
-  return !refused_by_.empty() ||
-         ((is_vacated || state_.given_up.contains(node_id)) && settings_.rules.refuse_given_up);
+  return !refused_by_.empty() || ((is_vacated || state_.given_up.contains(node_id)) &&
+                                  !Sabotaged(settings_.rules.refuse_given_up));
 }
 
 void RollbackGuard::NoteTwin(std::string by) {
@@ -165,8 +165,8 @@ void RollbackGuard::OnTick(const Turn& turn) {
   // With tombstones, marks may come faster than they become durable.
   if (!untold_.has_value() && marked_sequence_ != 0 && told_ != OwnMarkLocked())
     untold_ = {OwnMarkLocked(), marked_sequence_};
-  const bool is_news =
-      untold_.has_value() && (store_.durable() >= untold_->after || !settings_.rules.sync_marks);
+  const bool is_news = untold_.has_value() && (store_.durable() >= untold_->after ||
+                                               Sabotaged(settings_.rules.sync_marks));
   if (is_news) told_ = std::exchange(untold_, std::nullopt)->mark;
   const bool is_due = turn.now_ms >= next_mark_ms_;
   if (!is_due && !(is_news && tells_next_)) return;

@@ -49,7 +49,8 @@ bool FrameRouter::OnFrame(Peer from, LinkId link, const ForwardFrame& frame, con
   // What this node names from now on is later than when the commands were sent.
   const uint64_t last = frame.first.time + commands->entries.size() - 1;
   if (frame.first.time == 0 || last < frame.first.time) return false;
-  if (deps_.settings.rules.hear_requests && !deps_.clock.Hear(last, turn.now_ms)) return false;
+  if (!Sabotaged(deps_.settings.rules.hear_requests) && !deps_.clock.Hear(last, turn.now_ms))
+    return false;
   commands_ += commands->entries.size();
   to_run_.push_back(&Keep(std::move(commands)));
   return true;
@@ -141,7 +142,7 @@ bool FrameRouter::TryRun(Stripe& stripe, const Located& command, const Turn& tur
   const auto is_leased = [&] {
     stripe.CommitLogged();  // as the wish for a lease may log a grant
     return deps_.own_copy.IsLeased(stripe, *entry, command.vnode, turn) ||
-           !deps_.settings.rules.unchanged_under_lease;
+           Sabotaged(deps_.settings.rules.unchanged_under_lease);
   };
   return deps_.primaries[command.stripe].TryWrite(frame->RequestAt(index, &views_), origin, *entry,
                                                   command.vnode, is_leased, turn);
@@ -229,7 +230,7 @@ uint64_t FrameRouter::HandToRouter(Place place, uint64_t undone) {
   const Peer primary = frame.primary;
   Job job = TakeJob(place, frame.view->topology());
   job.undone = undone;
-  if (!deps_.settings.rules.keep_request_id) ++job.attempt.request.actor;
+  if (Sabotaged(deps_.settings.rules.keep_request_id)) ++job.attempt.request.actor;
   deps_.router.Adopt(std::move(job), id, primary, sent_ms);
   return id;
 }

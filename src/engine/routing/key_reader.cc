@@ -146,7 +146,7 @@ void KeyReader::Begin(Reading& reading, const Turn& turn) {
   }
   ReplicaSet replicas = turn.view->ReplicasOf(commands.vnode);
   const bool mends = reading.what_for == For::kMending;
-  const ReplicaSet* const site = mends && parts_.settings.rules.local_repair
+  const ReplicaSet* const site = mends && !Sabotaged(parts_.settings.rules.local_repair)
                                      ? SiteToMend(*turn.view, commands.vnode)
                                      : reading.job.SiteToRead(*turn.view);
   if (site != nullptr) {
@@ -159,7 +159,7 @@ void KeyReader::Begin(Reading& reading, const Turn& turn) {
   if (level.IsLocal()) replicas = ReplicaSet(replicas.epoch(), PeerList(std::span(&kSelf, 1)));
   uint32_t need =
       mends ? ReplicasToMend(*turn.view, commands.vnode, replicas) : level.Of(replicas.n());
-  if (site != nullptr && !parts_.settings.rules.local_reads) need = 1;
+  if (site != nullptr && Sabotaged(parts_.settings.rules.local_reads)) need = 1;
   const bool leased =
       parts_.own_copy.MayBeLeased(*commands.list.front().row, reading.job.consistency, turn);
   reading.awaits = Awaits::kDisk;
@@ -297,8 +297,8 @@ void KeyReader::Answer(Reading& reading, const Record& record, uint64_t after, c
     missed_before = missed;  // they may have come into memory just now
   }
   // A read is passed on within its site only once, as no replica there may have the pages.
-  const bool stays =
-      reading.read->is_local() && reading.job.sender == kSelf && parts_.settings.rules.local_pages;
+  const bool stays = reading.read->is_local() && reading.job.sender == kSelf &&
+                     !Sabotaged(parts_.settings.rules.local_pages);
   const Peer replica =
       stays ? OtherWithMerged(reading.read->tally(), turn.view->ReplicasOf(reading.vnode()))
             : kSelf;

@@ -218,7 +218,7 @@ void OwnCopy::RunRead(const CommandRow& row, const Record& record, Args args, Ca
     // A record that is borrowed lasts only until a page is looked up.
     const Record root = record;  // NOLINT(performance-unnecessary-copy-initialization)
     Draft draft(root, call.now_ms);
-    if (parts_.settings.rules.merge_edits)
+    if (!Sabotaged(parts_.settings.rules.merge_edits))
       MergeSiblings({args[KeysOf(row, args).first], call.db, &draft}, call);
     call.events = parts_.events.ListenTo(misses);
     return RunOnKey(row, args, draft, call, false, writer);
@@ -266,7 +266,7 @@ const CachedRecord* OwnCopy::FindLeased(Stripe& stripe, std::string_view record_
       parts_.loader.IsLoading(record_key))
     return nullptr;
   CachedRecord* entry = stripe.FindToRead(record_key);
-  if (entry == nullptr || !parts_.settings.rules.tell_leased) return entry;
+  if (entry == nullptr || Sabotaged(parts_.settings.rules.tell_leased)) return entry;
   return IsLeased(stripe, *entry, vnode, turn) ? entry : nullptr;
 }
 
@@ -303,7 +303,7 @@ std::optional<Record> OwnCopy::DecidedRecord(const std::string& record_key, cons
   CachedRecord* entry = stripe.FindToRead(record_key);
   if (entry == nullptr || entry->pins > 0) return {};
   std::optional<Record> record = WithDoneParts(stripe, *entry);
-  if (!record.has_value() || !parts_.settings.rules.compute_from_decided) return record;
+  if (!record.has_value() || Sabotaged(parts_.settings.rules.compute_from_decided)) return record;
   const auto& versions = record->versions;
   if (versions.empty()) return record;
   if (versions.size() > 1 || !versions.front().guarded) return {};

@@ -68,7 +68,7 @@ Share PartSender::ShareOf(Keys keys) const {
 // After a conflict it hears out what is under way, to learn more of the contended keys.
 void PartSender::SendMore(const Turn& turn) {
   if (std::exchange(is_sending_, true)) return;
-  const bool is_in_turn = plan_.step == Part::Step::kLock && rules_.queue_in_order;
+  const bool is_in_turn = plan_.step == Part::Step::kLock && !Sabotaged(rules_.queue_in_order);
   const auto has_failed = [this] {
     return votes_.failure.has_value() || votes_.bytes > plan_.bytes_max;
   };
@@ -166,7 +166,7 @@ void PartSender::OnAnswer(std::span<const Keys> shares, bool is_part, JobResult&
 // `result` says why, if the share has failed.
 void PartSender::Count(Keys keys, Vote&& vote, const JobResult& result) {
   if (vote.what == Vote::What::kUnknown && plan_.step == Part::Step::kPrepare &&
-      !rules_.prepare_all)
+      Sabotaged(rules_.prepare_all))
     return;
   if (vote.what == Vote::What::kYes) {
     for (size_t i = 0; i < vote.records.size(); ++i)

@@ -69,8 +69,8 @@ std::optional<uint32_t> Participant::VnodeOf(const Share& share, const Turn& tur
         record_key_ != each.key)
       return {};
   }
-  const bool is_own =
-      turn.view->PrimaryOf(vnode) == kSelf || !deps_.settings.rules.first_alive_is_primary;
+  const bool is_own = turn.view->PrimaryOf(vnode) == kSelf ||
+                      Sabotaged(deps_.settings.rules.first_alive_is_primary);
   return is_own ? std::optional(vnode) : std::nullopt;
 }
 
@@ -139,7 +139,7 @@ void Participant::Cast(Ballot& ballot, size_t index, Vote vote, const Turn& turn
 void Participant::AnswerIfComplete(Ballot& ballot, const Turn& turn) {
   if (--ballot.open > 0) return;
   const bool is_each =
-      deps_.settings.rules.vote_by_share || ballot.part->step != Part::Step::kPrepare;
+      !Sabotaged(deps_.settings.rules.vote_by_share) || ballot.part->step != Part::Step::kPrepare;
   std::string votes, reply;
   ByteWriter out(&votes);
   for (const Vote& vote : ballot.votes) (is_each ? vote : ballot.votes.front()).Encode(out);

@@ -100,7 +100,7 @@ bool QuorumRead::IsCoveredBy(const Record& record, std::span<const UndecidedGrou
 // That goes for versions of groups, too, which replicas keep but do not show. A local read
 // takes what its site shows (routing/site_barrier.h).
 bool QuorumRead::HasToBeConfirmed() const {
-  if (is_local_ || !IsQuorum() || !parts_.settings.rules.confirm_undecided) return false;
+  if (is_local_ || !IsQuorum() || Sabotaged(parts_.settings.rules.confirm_undecided)) return false;
   const Record& merged = tally_.merged();
   const Version* newest = Newest(merged);
   const bool flushed = newest != nullptr && newest->dot.time <= parts_.flushes.flushed(DbOf(key_));

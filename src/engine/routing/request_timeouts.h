@@ -29,7 +29,7 @@ class RequestTimeouts {
 
   // What waits for a disk that has failed would wait in vain.
   uint64_t CeilingMs(uint64_t deadline_ms, const Turn& turn) const {
-    const bool renews = settings_.rules.time_silence && !disk_.failed();
+    const bool renews = !Sabotaged(settings_.rules.time_silence) && !disk_.failed();
     return deadline_ms + (renews ? (settings_.request_timeouts_max - 1) * turn.timeout_ms : 0);
   }
   bool IsOver(uint64_t deadline_ms, const Turn& turn) const {

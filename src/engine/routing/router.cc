@@ -91,7 +91,7 @@ std::optional<Peer> Router::DirectPrimaryOf(const Request& request, uint32_t vno
                           consistency.write.Of(replicas.n()) >= replicas.Majority() &&
                           replicas.IsMajority(view.ReachableOf(replicas));
   if (!is_guarded || turn.now_ms + parts_.settings.hedge_ms_max >= request.deadline_ms) return {};
-  const bool anyone = !parts_.settings.rules.first_alive_is_primary;
+  const bool anyone = Sabotaged(parts_.settings.rules.first_alive_is_primary);
   const Peer primary = anyone && view.IsReplica(vnode) ? kSelf : PrimaryOf(vnode, view);
   const bool is_direct =
       view.link_up(primary) && !view.IsRelayed(primary) && !IsSilent(primary, turn);
@@ -120,7 +120,7 @@ void Router::Dispatch(Route& route, const Turn& turn) {
     route.job.is_plain = false;
   }
   const uint32_t vnode = job.commands->vnode;
-  const bool anyone = !parts_.settings.rules.first_alive_is_primary;
+  const bool anyone = Sabotaged(parts_.settings.rules.first_alive_is_primary);
   if (job.consistency.write.IsLocalQuorum() && parts_.cluster.has_left())
     route.job.is_plain = false;
   const bool is_local = job.SiteToWrite(*turn.view) != nullptr;
@@ -158,7 +158,7 @@ bool Router::IsGuarded(const Route& route, const ClusterView& view) const {
 }
 
 bool Router::RecordsCompletions(const ClusterView& view) const {
-  return !view.has_single_copies() && parts_.settings.rules.retry_writes;
+  return !view.has_single_copies() && !Sabotaged(parts_.settings.rules.retry_writes);
 }
 
 // Any time from before the command is sent is safe. The first attempt at this node's own primary
@@ -218,7 +218,7 @@ void Router::OnForwarded(Forwarded&& forwarded, const Failure& failure, const Tu
   const bool is_latest = forwarded.id == JobIds::Question(route->id, route->sends);
   JobResult result = ResultOf(route->job, std::move(forwarded), failure);
   if (route->job.attempt.is_retry && result.outcome == Outcome::kDone &&
-      !parts_.settings.rules.ignore_unrecorded)
+      Sabotaged(parts_.settings.rules.ignore_unrecorded))
     result.is_recorded = true;
   // Any attempt's answer will do for a read, too. One that takes long would never get the last
   // one's.

@@ -38,7 +38,7 @@ bool StepJoiner::Joins(uint32_t vnode, uint64_t step, std::span<const std::pair<
     granted = granted && its->second.holder == holder && (peer != primary || its->second.holds);
   }
   if (!granted) parts_.primaries.OfVnode(vnode).WantGrantForReads(vnode, turn);
-  if (!granted && parts_.settings.rules.validate_granted) return false;
+  if (!granted && !Sabotaged(parts_.settings.rules.validate_granted)) return false;
   return parts_.generations.Join(vnode, turn.view->version(), standings) == step;
 }
 
@@ -62,8 +62,8 @@ void StepJoiner::WantWhole(uint32_t vnode, const Turn& turn) {
   const uint64_t durable = parts_.stripes.OfVnode(vnode).store().durable();
   const uint64_t below = std::min(parts_.clock.decided(durable).below,
                                   parts_.generations.FinishedBelow(vouchers.front()));
-  parts_.generations.OnRootTaken(vnode, asked.step,
-                                 parts_.settings.rules.settle_finished ? below : UINT64_MAX);
+  parts_.generations.OnRootTaken(
+      vnode, asked.step, Sabotaged(parts_.settings.rules.settle_finished) ? UINT64_MAX : below);
   turn.out->sends.push_back(
       {vouchers.front(), turn.loop, StepAsk{asked.id, vnode, *root, turn.view->epoch()}});
 }
@@ -73,7 +73,7 @@ void StepJoiner::OnAsk(Peer from, LinkId link, const StepAsk& ask, const Turn& t
   Stripe& stripe = parts_.stripes.OfVnode(ask.vnode);
   std::lock_guard lock(stripe.mutex());
   StepTell tell{ask.id, ask.vnode};
-  if (RootOf(ask.vnode, turn) == ask.root || !parts_.settings.rules.validate_by_roots) {
+  if (RootOf(ask.vnode, turn) == ask.root || Sabotaged(parts_.settings.rules.validate_by_roots)) {
     tell.step = Tell(from, ask.vnode, turn);
   }
   turn.out->answers.push_back({link, stripe.store().last_sequence(), tell});

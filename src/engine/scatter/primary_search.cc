@@ -51,8 +51,8 @@ void PrimarySearch::Begin(const Turn& turn) {
   const IndexBuild build = parts_.indexes.BuildOf(ask_.index);
   fraction_built_ = build.FractionOf(*index_);
   const bool is_new = turn.time_ms < MsOfTime(ask_.index) + kNewIndexMs;
-  const bool needs_build =
-      (is_new || !SameWord(ask_.args.front(), "ft.info")) && parts_.settings.rules.await_build;
+  const bool needs_build = (is_new || !SameWord(ask_.args.front(), "ft.info")) &&
+                           !Sabotaged(parts_.settings.rules.await_build);
   if (needs_build && !build.Answers(*index_, ask_.args)) return End(What::kBuilding, {}, turn);
   tenure_ = TenureOf(parts_, ask_.vnodes, turn);
   view_ = parts_.cluster.view();
@@ -145,7 +145,8 @@ bool PrimarySearch::IsWanted(std::string_view record_key) const {
 // A transaction is acknowledged before its shares show. One that shows meanwhile marks its keys, so
 // the step is read last.
 void PrimarySearch::CollectUndecided() {
-  for (uint32_t i = 0; i < parts_.stripes.size() && parts_.settings.rules.read_undecided; ++i) {
+  for (uint32_t i = 0;
+       i < parts_.stripes.size() && !Sabotaged(parts_.settings.rules.read_undecided); ++i) {
     Stripe& stripe = parts_.stripes[i];
     std::lock_guard lock(stripe.mutex());
     if (stripe.undecided().empty()) continue;
@@ -157,7 +158,8 @@ void PrimarySearch::CollectUndecided() {
 }
 
 bool PrimarySearch::ReadMarked() {
-  if (parts_.stripes.index_backlog().marked == 0 || !parts_.settings.rules.read_marked) return true;
+  if (parts_.stripes.index_backlog().marked == 0 || Sabotaged(parts_.settings.rules.read_marked))
+    return true;
   std::vector<std::string> keys;
   for (uint32_t i = 0; i < parts_.stripes.size(); ++i) {
     std::lock_guard lock(parts_.stripes[i].mutex());
@@ -210,8 +212,8 @@ void PrimarySearch::Answer(SearchWorkers::Seat& seat) {
          .vectors = parts_.indexes.vectors(),
          .marked = direct_,
          .accepts = accepts,
-         .now_ms = rules.search_expiry ? time_ms_ : 0,
-         .time_min = rules.search_flushes ? parts_.flushes.flushed(ask_.db) + 1 : 0,
+         .now_ms = Sabotaged(rules.search_expiry) ? 0 : time_ms_,
+         .time_min = Sabotaged(rules.search_flushes) ? 0 : parts_.flushes.flushed(ask_.db) + 1,
          .is_late = [&] { return is_late_ || parts_.indexes.is_stopped() || !seat.Spend(); },
          .fraction_built = fraction_built_});
   });

@@ -122,7 +122,7 @@ void SearchRun::OnTell(SearchTell&& tell, uint64_t after, const Turn& turn) {
     if (answer_bytes_ > kAnswersBytesMax)
       return End(JobResult::Rejected("ERR the search has more than 512 MiB of partial results"),
                  turn);
-  } else if (deps_.parts.settings.rules.search_all) {
+  } else if (!Sabotaged(deps_.parts.settings.rules.search_all)) {
     if (unanswered_.empty())
       again_ms_ = turn.now_ms + std::min((turn.now_ms - begun_ms_) / 4, kAskPrimaryAgainMsMax);
     unanswered_.insert(unanswered_.end(), asked.mapped().begin(), asked.mapped().end());

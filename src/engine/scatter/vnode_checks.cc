@@ -38,7 +38,7 @@ void VnodeChecks::Begin(const Turn& turn) {
     const uint64_t stamp = OwnStamp(parts_, number, round_->indexes->version, *turn.view);
     Vnode& vnode = round_->vnodes.emplace_back(Vnode{number, stamp});
     Confirm(vnode, kSelf, turn);
-    if (parts_.settings.rules.confirm_stamps) continue;
+    if (!Sabotaged(parts_.settings.rules.confirm_stamps)) continue;
     for (const Compared& each : compared_[number]) Confirm(vnode, each.peer, turn);
   }
   Ask(turn);
@@ -117,7 +117,7 @@ void VnodeChecks::OnChanged(Vnode& vnode, Peer peer, StampTell::Item&& item, con
   std::erase_if(item.undecided,
                 [this](const std::string& key) { return !round_->indexes->prefixes.Cover(key); });
   std::vector<uint16_t> slots = DifferingSlots(parts_, item, turn.topology());
-  if ((slots.empty() && item.undecided.empty()) || !parts_.settings.rules.compare_vnodes)
+  if ((slots.empty() && item.undecided.empty()) || Sabotaged(parts_.settings.rules.compare_vnodes))
     return OnCompared(vnode, peer, item.stamp, turn);
   vnode.differences.push_back({peer, item.stamp, std::move(slots), std::move(item.undecided)});
 }

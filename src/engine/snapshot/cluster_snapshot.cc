@@ -176,10 +176,11 @@ void ClusterSnapshot::Recover(const Turn& turn) {
     const ReplicaSet& replicas = view_.ReplicasOf(vnode);
     const auto copies = static_cast<uint32_t>(
         std::ranges::count_if(nodes, [&](Peer peer) { return replicas.Counts(peer); }));
-    const uint32_t need = rules_.snapshot_majority ? replicas.Majority() : 1;
+    const uint32_t need = Sabotaged(rules_.snapshot_majority) ? 1 : replicas.Majority();
     needs_.push_back(is_partial_ ? std::min(copies, need) : need);
-    is_taken = is_taken && (is_partial_ ? !nodes.empty()
-                                        : replicas.IsMajority(nodes) || !rules_.snapshot_majority);
+    is_taken = is_taken &&
+               (is_partial_ ? !nodes.empty()
+                            : replicas.IsMajority(nodes) || Sabotaged(rules_.snapshot_majority));
   }
   std::erase_if(inputs_, [this](const auto& each) { return !nodes_.contains(each.first); });
   if (is_taken) recovery_.emplace(inputs_, view_, rules_);
@@ -219,7 +220,8 @@ PeerList ClusterSnapshot::DistinctOf(const PeerList& sources, uint16_t slot) con
   for (Peer peer : sources) {
     const std::optional<uint64_t> digest = DigestAt(peer, slot);
     const auto has_same = [&](Peer other) {
-      return digest.has_value() && (DigestAt(other, slot) == digest || !rules_.snapshot_digests);
+      return digest.has_value() &&
+             (DigestAt(other, slot) == digest || Sabotaged(rules_.snapshot_digests));
     };
     if (std::ranges::none_of(distinct, has_same)) distinct.push_back(peer);
   }
@@ -236,8 +238,8 @@ std::vector<uint64_t> ClusterSnapshot::SlotDigests() const {
       const PeerList distinct = DistinctOf(sources, slot);
       const uint64_t digest =
           distinct.size() == 1 ? DigestAt(distinct.front(), slot).value_or(0) : 0;
-      if (digest != 0 && !(rules_.snapshot_in_flight &&
-                           recovery_->AddsTo(StartOfSlot(slot), StartOfSlot(slot + 1u))))
+      if (digest != 0 && (Sabotaged(rules_.snapshot_in_flight) ||
+                          !recovery_->AddsTo(StartOfSlot(slot), StartOfSlot(slot + 1u))))
         digests[slot] = digest + of_flushes;
     }
   }

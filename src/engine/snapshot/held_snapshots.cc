@@ -37,7 +37,7 @@ bool HeldSnapshots::Freeze(uint64_t snapshot, uint64_t now_ms) {
   std::lock_guard lock(mutex_);
   if (held_.size() >= kHeldMax || held_.contains(snapshot)) return false;
   if (!store_.Freeze(snapshot, frozen_ms_max())) return false;
-  if (!settings_.rules.freeze_stores) store_.Thaw(snapshot);
+  if (Sabotaged(settings_.rules.freeze_stores)) store_.Thaw(snapshot);
   held_[snapshot].until_ms = now_ms + frozen_ms_max();
   return true;
 }
@@ -46,7 +46,7 @@ bool HeldSnapshots::Thaw(uint64_t snapshot) {
   std::lock_guard lock(mutex_);
   const auto found = held_.find(snapshot);
   if (found == held_.end()) return false;
-  if (!store_.Thaw(snapshot) && settings_.rules.freeze_stores) return false;
+  if (!store_.Thaw(snapshot) && !Sabotaged(settings_.rules.freeze_stores)) return false;
   found->second = {.is_frozen = false, .until_ms = found->second.until_ms + kKeptMs};
   return true;
 }

@@ -81,7 +81,7 @@ Recovery::Recovery(const Inputs& inputs, const ClusterView& view, const Rules& r
       hinted_[key] = Merge(hinted_[key], record);
     }
   }
-  if (rules.snapshot_groups) ConcludeGroups(inputs, view, rules);
+  if (!Sabotaged(rules.snapshot_groups)) ConcludeGroups(inputs, view, rules);
 }
 
 void Recovery::ConcludeGroups(const Inputs& inputs, const ClusterView& view, const Rules& rules) {
@@ -89,7 +89,7 @@ void Recovery::ConcludeGroups(const Inputs& inputs, const ClusterView& view, con
   for (Guarded& group : UndecidedIn(inputs, view)) {
     const bool is_done =
         !group.decision.empty() && IsCommitted(MergedOf(inputs, group.decision, view));
-    if (is_done || !rules.snapshot_decisions) group.decision.clear();
+    if (is_done || Sabotaged(rules.snapshot_decisions)) group.decision.clear();
     groups.push_back(std::make_shared<const Guarded>(std::move(group)));
   }
   std::vector<std::string> keys;

@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "request/cluster_view.h"
-#include "request/settings.h"
+#include "request/rules.h"
 #include "store/store.h"
 #include "value/value.h"
 

@@ -292,7 +292,7 @@ absl::StatusOr<Booted> Boot(Store& store, const BootOptions& options, uint64_t n
   if (booted.was_clean) {
     batch.Delete(Column::kMeta, kCleanKey);
     batch.Delete(Column::kMeta, kOldDigestsKey);
-  } else if (!identity.lived_before || options.new_actor_after_crash) {
+  } else if (!identity.lived_before || !Sabotaged(options.new_actor_after_crash)) {
     identity.actor = DrawActor(identity.self.id, random);
     batch.Put(Column::kMeta, kIdentityKey, IdentityEntry(identity));
   }

@@ -137,7 +137,7 @@ void ClusterState::OnLivenessTick(uint32_t lane, uint64_t now_ms) {
 
 void ClusterState::OnRoundTrip(Peer peer, uint64_t ms, uint64_t now_ms) {
   std::lock_guard lock(mutex_);
-  if (!view_->IsInOtherSite(peer) || !deps_.settings.rules.follow_links) return;
+  if (!view_->IsInOtherSite(peer) || Sabotaged(deps_.settings.rules.follow_links)) return;
   if (liveness_.OnRoundTrip(peer, ms, now_ms)) RebuildViewLocked();
 }
 
@@ -177,7 +177,7 @@ void ClusterState::OnWallClock(uint64_t wall_ms, uint64_t now_ms) {
 }
 
 void ClusterState::OnClocks(Peer from, const Clocks& told, uint64_t named, uint64_t now_ms) {
-  if (!deps_.settings.rules.share_time) return;
+  if (Sabotaged(deps_.settings.rules.share_time)) return;
   std::lock_guard lock(mutex_);
   if (!view_->is_alone() && !view_->IsMember(from)) return;
   deps_.time.OnClocks(from, told, named, topology_->nodes().size(), now_ms);
@@ -220,7 +220,8 @@ uint64_t ClusterState::Install(const Topology& topology) {
 bool ClusterState::GetsVnodesBack(const Topology& next) const {
   const auto self = next.IndexOf(self_.id), before = topology_->IndexOf(self_.id);
   if (!next.is_moving() || !self.has_value() || topology_->nodes().size() == 1) return false;
-  if (clean_epoch() == topology_->epoch() || !deps_.settings.rules.clean_first) return false;
+  if (clean_epoch() == topology_->epoch() || Sabotaged(deps_.settings.rules.clean_first))
+    return false;
   const auto holds = [](const Topology& topology, uint32_t vnode, std::optional<size_t> node) {
     const auto is_it = [&](uint16_t index) { return node == size_t{index}; };
     return std::ranges::any_of(topology.ReplicasOf(vnode), is_it) ||
@@ -287,7 +288,8 @@ void ClusterState::EndFilling(uint64_t epoch) {
 
 bool ClusterState::IsDisplacedNow(std::string_view record_key) const {
   const auto fields = SplitRecordKey(record_key);
-  return deps_.settings.rules.hold_displaced && fields.has_value() && fields->db != kOwnDatabase &&
+  return !Sabotaged(deps_.settings.rules.hold_displaced) && fields.has_value() &&
+         fields->db != kOwnDatabase &&
          view()->topology().Displaces(OwnerOf(fields->key, fields->db));
 }
 

@@ -26,7 +26,7 @@
 #include "causal/dot.h"
 #include "message/outbox.h"
 #include "message/record_messages.h"
-#include "request/settings.h"
+#include "request/rules.h"
 #include "store/store.h"
 
 namespace kindred {
@@ -126,7 +126,7 @@ class DotClock {
 // write overtake a living one.
 inline bool MaySpread(const Version& version, const Rules& rules, DotClock& clock,
                       const Store& store) {
-  return !version.guarded || !rules.spread_decided_only ||
+  return !version.guarded || Sabotaged(rules.spread_decided_only) ||
          clock.IsDecided(version.dot, store.durable());
 }
 

@@ -58,7 +58,7 @@ void EventFeed::TellEndOfParts(uint64_t writer, uint64_t keys, const Turn& turn)
 // A key has expired whatever becomes of the write; if that is lost, the next one tells it again.
 void EventFeed::TellEventsOfUnknown(const KeyEvents& events, uint32_t lane, const Turn& turn) {
   EventDelivery* const delivery = DeliveryIn(*turn.view);
-  if (delivery == nullptr || !rules_.tell_unknown) return;
+  if (delivery == nullptr || Sabotaged(rules_.tell_unknown)) return;
   KeyEvents expired;
   for (const KeyEvent& event : events) {
     if (event.letter == 'x') expired.push_back(event);

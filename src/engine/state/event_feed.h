@@ -10,7 +10,7 @@
 
 #include "channels/channel_directory.h"
 #include "channels/event_delivery.h"
-#include "request/settings.h"
+#include "request/rules.h"
 #include "request/turn.h"
 #include "script/script_context.h"
 #include "script/scripts.h"

@@ -9,7 +9,7 @@ namespace kindred {
 // Where this node is the holder, all others read the vnode under its leases; where another is, that
 // one alone counts on this node.
 bool LeaseKeeper::IsLeased(const Stripe& stripe, uint32_t vnode, Peer to, const Turn& turn) {
-  if (!settings_.rules.leases_hold_grants) return false;
+  if (Sabotaged(settings_.rules.leases_hold_grants)) return false;
   const std::optional<Peer> holder = stripe.grants().HolderOf(vnode);
   absl::InlinedVector<Peer, 4> readers;
   if (holder.value_or(kSelf) != kSelf) {

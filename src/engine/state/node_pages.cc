@@ -17,7 +17,7 @@ PageSource::Found NodePages::Read(const PageName& name, uint8_t db, uint64_t has
   for (size_t i = 0; lookup.record != nullptr && i < lookup.record->versions.size(); ++i) {
     const Version& version = lookup.record->versions[i];
     if (version.kind != Kind::kPage) continue;
-    if (Hash64(version.payload) != hash && deps_.settings.rules.check_pages) continue;
+    if (Hash64(version.payload) != hash && !Sabotaged(deps_.settings.rules.check_pages)) continue;
     *bytes = version.payload;
     return Found::kYes;
   }
@@ -41,7 +41,7 @@ Dot NodePages::NameTree() {
   for (uint8_t db = 0; db < kDatabases; ++db)
     flushed = std::max(flushed, deps_.flushes.flushed(db));
   if (tree.time <= flushed) tree = {deps_.clock.actor(), deps_.clock.Name(now_ms_)};
-  if (!deps_.settings.rules.flush_trees) tree.time |= uint64_t{1} << 63;
+  if (Sabotaged(deps_.settings.rules.flush_trees)) tree.time |= uint64_t{1} << 63;
   return tree;
 }
 

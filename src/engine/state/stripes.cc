@@ -46,7 +46,8 @@ Stripes::Stripes(const Settings& settings, Store& store, const Identity& identit
     const auto is_delta = [](const Guarded::Item& item) {
       return item.change.what == Change::What::kDelta;
     };
-    if (!settings.rules.restore_deltas && std::ranges::any_of(group->items, is_delta)) continue;
+    if (Sabotaged(settings.rules.restore_deltas) && std::ranges::any_of(group->items, is_delta))
+      continue;
     of_slot(SplitRecordKey(group->items.front().key)->slot).RestoreStoredGroup(*group);
   }
   for (const DigestChange& digest : identity.digests) {

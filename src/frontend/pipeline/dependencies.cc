@@ -23,18 +23,19 @@ int Dependencies::RoundOf(const Footprint& command, uint16_t slot) const {
   if (command.follows_messages && has_message_) return kLater;
   if (command.publishes && has_waiting_message_) return kLater;
   Front before = barrier_;
-  if (command.is_ordered && rules_->pipeline_barriers) before.Merge(all_);
+  if (command.is_ordered && !Sabotaged(rules_->pipeline_barriers)) before.Merge(all_);
   if (command.publishes || command.searches) before.Merge(writes_);
   if (command.writes || (command.searches && search_count_ >= kSearchesMax))
     before.Merge(searches_);
-  if (command.hands_over && rules_->hand_over_last) {
+  if (command.hands_over && !Sabotaged(rules_->hand_over_last)) {
     before.Merge(plain_writes_);
     before.Merge(script_writes_);
   }
   if (command.is_confined && command.writes) before.Merge(plain_writes_);
   for (const Footprint::Key& key : command.keys) {
     const auto found = slots_.find(key.slot);
-    if (found != slots_.end() && rules_->slots_in_order) before.Merge(found->second.front);
+    if (found != slots_.end() && !Sabotaged(rules_->slots_in_order))
+      before.Merge(found->second.front);
   }
   return before.RoundBehind(slot);
 }
@@ -42,7 +43,7 @@ int Dependencies::RoundOf(const Footprint& command, uint16_t slot) const {
 void Dependencies::Add(const Footprint& command, int round) {
   const Front own{round, command.OnlySlot()};
   AddKeys(command, own);
-  if (command.is_ordered && rules_->pipeline_barriers) barrier_.Merge(own);
+  if (command.is_ordered && !Sabotaged(rules_->pipeline_barriers)) barrier_.Merge(own);
   if (command.is_ordered || !command.publishes) all_.Merge(own);
   if (command.searches) {
     searches_.Merge(own);

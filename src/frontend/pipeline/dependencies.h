@@ -20,7 +20,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "pipeline/footprint.h"
-#include "request/settings.h"
+#include "request/rules.h"
 
 namespace kindred {
 

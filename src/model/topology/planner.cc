@@ -280,7 +280,7 @@ Topology PlanRebalance(const Topology& topology) {
 }
 
 absl::StatusOr<Topology> PlanReplace(const Topology& topology, std::string_view gone, NodeInfo node,
-                                     bool redeals) {
+                                     Rule redeals) {
   const std::optional<size_t> index = topology.IndexOf(gone);
   if (!index) return absl::NotFoundError(absl::StrCat("there is no node ", std::string(gone)));
   if (topology.IndexOf(node.id)) {
@@ -311,9 +311,10 @@ absl::StatusOr<Topology> PlanReplace(const Topology& topology, std::string_view 
   std::ranges::for_each(replicas, rename);
   std::ranges::for_each(next, rename);
   return Topology(topology.epoch() + 1, topology.replicas_wanted(), topology.vnode_count(),
-                  std::move(nodes), std::move(replicas), redeals ? 0 : topology.dealt_epoch(),
-                  topology.colocation(), std::move(next), topology.colocation_change(),
-                  topology.databases(), topology.primary_zone(), std::move(origin));
+                  std::move(nodes), std::move(replicas),
+                  Sabotaged(redeals) ? topology.dealt_epoch() : 0, topology.colocation(),
+                  std::move(next), topology.colocation_change(), topology.databases(),
+                  topology.primary_zone(), std::move(origin));
 }
 
 Topology PlanFilled(const Topology& topology, std::string_view id) {

@@ -22,6 +22,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "base/rule.h"
 #include "topology/topology.h"
 
 namespace kindred {
@@ -49,9 +50,9 @@ absl::StatusOr<Topology> PlanPrimaryZone(const Topology& topology, const std::st
 // replica of the same vnodes, at the same places, and has the other's zone and weight. Nothing else
 // changes, and it is filling. Refuses an id that is a member already.
 // The vnodes count as dealt anew, or a member that has missed the change could still form a quorum
-// with the old node. `redeals`: only the simulator leaves that out.
+// with the old node.
 absl::StatusOr<Topology> PlanReplace(const Topology& topology, std::string_view gone, NodeInfo node,
-                                     bool redeals = true);
+                                     Rule redeals = true);
 
 // The next epochs on the way to other patterns of which keys share a slot
 // (cluster/members_colocation.cc): these are known, but do not hold yet; they hold, and the old

@@ -45,13 +45,13 @@ std::vector<bool> LostNodesOf(const Topology& topology, std::span<const std::str
 
 // The nodes that hold the vnode until it has moved, and in how many seats. Without the seat of a
 // node that was filling, a majority of the rest still meets every majority that there was.
-std::pair<std::vector<uint16_t>, uint32_t> HoldersOf(Remains remains, bool asks_all) {
+std::pair<std::vector<uint16_t>, uint32_t> HoldersOf(Remains remains, Rule asks_all) {
   std::vector<uint16_t> holders = std::move(remains.whole);
   if (holders.size() >= remains.majority()) return {holders, remains.seats - remains.filling_seats};
   holders.insert(holders.end(), remains.partial.begin(), remains.partial.end());
   holders.resize(std::min<size_t>(holders.size(), kReplicasMax));
   const auto count = static_cast<uint32_t>(holders.size());
-  return {holders, asks_all && count > 0 ? 2 * count - 1 : count};
+  return {holders, count > 0 && !Sabotaged(asks_all) ? 2 * count - 1 : count};
 }
 
 }  // namespace
@@ -69,7 +69,7 @@ RecoveryLoss LossOfRecovery(const Topology& topology, std::span<const std::strin
   return loss;
 }
 
-Topology PlanRecovery(const Topology& topology, std::span<const std::string> lost, bool asks_all) {
+Topology PlanRecovery(const Topology& topology, std::span<const std::string> lost, Rule asks_all) {
   const std::vector<bool> is_lost = LostNodesOf(topology, lost);
   std::vector<NodeInfo> nodes;
   std::vector<uint16_t> place_of;  // by old index

@@ -15,6 +15,7 @@
 #include <string>
 #include <vector>
 
+#include "base/rule.h"
 #include "topology/topology.h"
 
 namespace kindred {
@@ -32,9 +33,8 @@ struct RecoveryLoss {
 // REQUIRES, for both: `lost` are ids of members, and some member is not among them.
 RecoveryLoss LossOfRecovery(const Topology& topology, std::span<const std::string> lost);
 // A change that was under way is dropped. A single survivor has nothing to move.
-// `asks_all`: only the simulator leaves it out.
 Topology PlanRecovery(const Topology& topology, std::span<const std::string> lost,
-                      bool asks_all = true);
+                      Rule asks_all = true);
 
 }  // namespace kindred
 

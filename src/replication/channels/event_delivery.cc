@@ -41,7 +41,7 @@ void EventDelivery::Send(std::string channel, std::string message, uint64_t vers
     out->sends.push_back({peer, lane, publish});
     Queue& queue = queues_[peer];
     queue.Follow(directory_.LifeOf(peer));
-    if (!resends_ || !queue.open.insert(id).second) continue;
+    if (Sabotaged(resends_) || !queue.open.insert(id).second) continue;
     queue.kept.push_back({lane, round_, publish});
     queue.bytes += queue.kept.back().bytes();
     queue.Trim();
@@ -54,7 +54,7 @@ bool EventDelivery::IsRepeat(uint64_t id) {
 }
 
 bool EventDelivery::IsRepeatLocked(uint64_t id) {
-  if (!drops_repeats_) return false;
+  if (Sabotaged(drops_repeats_)) return false;
   if (older_.contains(id) || !recent_.insert(id).second) return true;
   if (recent_.size() >= kRememberedMin) older_ = std::exchange(recent_, {});
   return false;

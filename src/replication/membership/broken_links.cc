@@ -63,7 +63,7 @@ void BrokenLinks::OnReport(uint64_t node, LinkReport report, uint64_t now_ms) {
 void BrokenLinks::Update(std::span<const Neighbor> neighbors, uint64_t now_ms) {
   report_ = {};
   TakeNeighbors(neighbors, now_ms);
-  if (announces_) Announce(now_ms);
+  if (!Sabotaged(announces_)) Announce(now_ms);
   FindBridged(now_ms);
   Gather(now_ms);
 }
@@ -75,7 +75,8 @@ void BrokenLinks::TakeNeighbors(std::span<const Neighbor> neighbors, uint64_t no
   for (const Neighbor& neighbor : neighbors) {
     Member& member = members_[neighbor.node];
     const bool is_new = member.neighbor.node != neighbor.node;
-    if (gives_grace_ && (is_new || neighbor.stands_aside != member.neighbor.stands_aside))
+    if (!Sabotaged(gives_grace_) &&
+        (is_new || neighbor.stands_aside != member.neighbor.stands_aside))
       member.grace_end_ms = now_ms + kRoundTripsCounted * heartbeat_ms_;
     member.neighbor = neighbor;
     const bool is_outdated = now_ms > member.reported_ms + suspect_after_ms_;
@@ -114,7 +115,7 @@ void BrokenLinks::Measure(Member& member, uint64_t now_ms) {
 
 bool BrokenLinks::IsOneWay(const Member& member, uint64_t now_ms) const {
   const Neighbor& neighbor = member.neighbor;
-  return announces_ && !neighbor.responds && !neighbor.stands_aside &&
+  return !Sabotaged(announces_) && !neighbor.responds && !neighbor.stands_aside &&
          neighbor.heard_ms < member.first_heartbeat_ms &&
          member.last_heartbeat_ms >= member.first_heartbeat_ms + heartbeat_ms_ * 3 / 4 &&
          now_ms <= member.last_heartbeat_ms + suspect_after_ms_;

@@ -27,7 +27,7 @@ void TellGroup(const Stripe& stripe, const UndecidedGroup& group, std::string_vi
   auto its = std::ranges::find_if(
       *told, [&](const Guarded& each) { return NameOf(each) == NameOf(*group); });
   if (its == told->end()) {
-    const bool outlines = rules.outlines && IsLargeGroup(*group);
+    const bool outlines = !Sabotaged(rules.outlines) && IsLargeGroup(*group);
     its = told->insert(its,
                        outlines ? Guarded{0, {OutlineOf(group->items.front())}} : Guarded(*group));
   }
@@ -89,9 +89,10 @@ uint64_t LastOf(std::span<CachedRecord* const> entries) {
 bool MayTake(const Stripe& stripe, const CachedRecord& entry, uint32_t vnode, const Dot& dot,
              const Context& base, const GuardRules& rules, const std::vector<Dot>& concluded) {
   if (dot.time <= stripe.flushed(DbOf(entry.key())) || dot.time < stripe.fence()) return false;
-  if (rules.grants && !stripe.grants().Of(vnode).Allows(dot.actor, dot.time)) return false;
-  return !rules.guard || (KnowsNoMoreThan(entry.record, base) &&
-                          UnknownGroups(stripe, entry, base, concluded).empty());
+  const bool needs_grant = !rules.is_only_replica && !Sabotaged(rules.grants);
+  if (needs_grant && !stripe.grants().Of(vnode).Allows(dot.actor, dot.time)) return false;
+  return Sabotaged(rules.guard) || (KnowsNoMoreThan(entry.record, base) &&
+                                    UnknownGroups(stripe, entry, base, concluded).empty());
 }
 
 GuardResult Guard(Stripe& stripe, std::span<CachedRecord* const> entries, uint32_t vnode,

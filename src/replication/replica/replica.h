@@ -9,6 +9,7 @@
 #include <span>
 #include <vector>
 
+#include "base/rule.h"
 #include "message/message.h"
 #include "message/record_messages.h"
 #include "replica/stripe.h"
@@ -20,11 +21,12 @@ struct Answered {
   uint64_t after = 0;  // sequence
 };
 
-// Which checks apply to one guarded write. A vnode with a single replica needs no grants.
+// Which checks apply to one guarded write.
 struct GuardRules {
-  bool grants = true;
-  bool guard = true;
-  bool outlines = true;  // replica/undecided_groups.h
+  Rule grants = true;
+  Rule guard = true;
+  Rule outlines = true;          // replica/undecided_groups.h
+  bool is_only_replica = false;  // then it needs no grant
 };
 
 // Whether a replica with this entry may take a version with this dot, computed from `base` and by a

@@ -2,13 +2,17 @@
 
 #include <gtest/gtest.h>
 
+#include <type_traits>
+
 namespace kindred {
 namespace {
+
+static_assert(!std::is_constructible_v<bool, Rule>, "only Sabotaged() reads a rule");
 
 // This test is linked as the server is, without fixtures/sabotage.cc.
 TEST(Rule, CannotBeTurnedOff) {
   const Rule rule = false;
-  EXPECT_TRUE(rule);
+  EXPECT_FALSE(Sabotaged(rule));
 }
 
 }  // namespace

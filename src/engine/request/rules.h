@@ -1,0 +1,202 @@
+// The sabotage switches (base/rule.h); the numbers are those of primary/primary.h. All rules hold
+// in every server; the simulator leaves them out one at a time to show that its checkers notice.
+// See docs/internals/extending.md.
+#ifndef KINDRED_REQUEST_RULES_H_
+#define KINDRED_REQUEST_RULES_H_
+
+#include "base/rule.h"
+
+namespace kindred {
+
+struct Rules {
+  Rule ack_after_sync = true;  // an ack leaves only when what it depends on is durable
+  Rule new_actor_after_crash = true;
+  Rule grants = true;               // 1: guarded dots only below a granted time
+  Rule quorum_base = true;          // 2: the first touch of a key reads a quorum
+  Rule granters_base = true;        // 2: only replicas that have granted to the reader count
+  Rule equal_roots = true;          // 2: a vnode is fresh only where they hold the same of it
+  Rule notice_broken_grant = true;  // 2: a grant that was broken makes keys stale
+  Rule guard = true;                // 3: replicas refuse what was computed from less than they know
+  Rule own_copy_last = true;        // 4
+  Rule links_once = true;           // 5: in order and at most once
+  Rule confirm_undecided = true;    // 6: a read never answers an undecided version as it is
+  Rule spread_decided_only = true;  // 6: repair copies only decided versions
+  Rule whole_groups = true;         // the writes of a group travel in one message
+  Rule conclude_groups = true;      // a group of unknown outcome is concluded as a whole
+  Rule outline_groups = true;       // a large one is fetched once, not sent for each of its keys
+  // Transactions on keys of several vnodes (state/decisions.h).
+  Rule keep_unchanged = true;        // a part is prepared only if its keys are unchanged
+  Rule heed_decision = true;         // what its coordinator has asked for counts only if it stands
+  Rule drop_before_asked = true;     // it says "dropped" only if it has not asked for "done"
+  Rule ask_decisions = true;         // a node in doubt writes "dropped", and heeds what stands;
+  Rule ask_decided = true;           // then it asks a majority again
+  Rule keep_decisions = true;        // "done" stays until nobody keeps a part
+  Rule look_twice = true;            // what is only read is read again, until nothing has changed
+  Rule run_once = true;              // of two nodes that were sent a command one runs it
+  Rule compute_from_decided = true;  // the own copy is read in place of the primary's only if it is
+  Rule queue_in_order = true;        // contended keys are locked a primary at a time
+  Rule check_reads = true;           // keys that get no part are checked when all parts are kept
+  Rule vote_by_share = true;         // the answer to a part has each share's own vote
+  Rule forget_shares = true;         // a stored share is deleted in the batch that commits it
+  Rule prepare_all = true;           // a share of unknown outcome does not count as prepared
+  Rule read_unless_blind = true;     // a key is not read only if all its commands overwrite it
+  Rule queue_large = true;           // transactions wait for each other however many keys they have
+  Rule queue_across_loops = true;    // and whichever loops their clients are on
+  Rule run_after_arrival = true;  // a loop runs them only if it has read its clock since they came
+  Rule count_after_verdicts = true;  // a primary counts keys once its prepared shares have ended
+  Rule give_way = true;              // only a request for locks waits long for another transaction
+  Rule await_share_replicas = true;  // a decision stays while a replica of its shares is down
+  // Pipelines (pipeline/dependencies.h).
+  Rule slots_in_order = true;
+  Rule hand_over_last = true;
+  Rule pipeline_barriers = true;  // transactions and scripts, and everything in strict order
+  // Retries (docs/internals/retries.md).
+  Rule retry_writes = true;         // a write of unknown outcome is sent again
+  Rule hear_requests = true;        // a primary names dots after the time of the request
+  Rule inherit_completions = true;  // a version is linked to the one that it was computed from
+  Rule heed_horizon = true;         // a retry is not run if records may be missing,
+  Rule heed_collected = true;       // also those of a tombstone that is gone
+  Rule commit_replays = true;     // a recorded reply is given only after the keys are written again
+  Rule record_retries = true;     // also one that changes nothing
+  Rule ignore_unrecorded = true;  // after a retry only recorded answers count
+  Rule time_silence = true;       // deadlines are renewed (routing/request_timeouts.h)
+  // Batches (primary/batch_run.h).
+  Rule ack_only_taken = true;   // an ack of several writes leaves out those that were refused,
+  Rule ack_no_pending = true;   // and those that wait for their records (node/frame_receiver.h)
+  Rule nack_no_pending = true;  // nor are these refused
+  Rule refuse_alone = true;     // a refusal says nothing of the other writes of its frame
+  Rule keep_request_id = true;  // when a command leaves its frame (routing/frame_router.h)
+  Rule unchanged_under_lease = true;  // only then a write that changes nothing asks no replica
+  Rule guard_in_order = true;         // a write is guarded against the earlier ones of its frame
+  Rule batch_in_order = true;   // an operation joins only if it is the first for all of its keys
+  Rule batch_watches = true;    // a watch fails if an earlier operation of the batch has written
+  Rule undo_void_runs = true;   // a script that lacked something leaves nothing in the drafts
+  Rule discover_fresh = true;   // a discovered record joins a work at once only if it is fresh
+  Rule return_to_front = true;  // a batch that has missed records keeps its place
+  Rule mark_reads = true;       // keys that were only read get a dot (primary/named_changes.h)
+  Rule mark_known_only = true;  // it is no marker if it would cover a write of unknown outcome
+  Rule restore_deltas = true;   // a group that was logged as its changes is whole after a start
+  // Collections (value/pages.h, merging/merge_siblings.h).
+  Rule check_pages = true;        // a page counts only with the hash that its parent has
+  Rule void_missed_pages = true;  // a run that has missed a page is repeated with it
+  Rule flush_trees = true;        // a tree that was born before a flush is absent
+  Rule confirm_owners = true;     // a tree is reaped only if a majority's owner does not name it
+  Rule merge_edits = true;        // siblings of a hash or a set are merged by element
+  Rule stand_in_actors = true;    // a stand-in's edit does not cover those that it has forgotten
+  Rule heed_anchors = true;       // a staged tree is reaped only when its anchor is gone
+  Rule watch_sources = true;      // it is committed only if what it was made from is unchanged
+  Rule prune_sources = true;      // its source has no detached pages, which it would count
+  Rule decide_pops = true;        // a blocking pop commits at its client's node
+  // Snapshots (snapshot/cluster_snapshot.h).
+  Rule freeze_stores = true;       // nothing becomes durable until all nodes have taken theirs
+  Rule snapshot_majority = true;   // each vnode is read from a majority
+  Rule snapshot_groups = true;     // undecided groups are concluded,
+  Rule snapshot_decisions = true;  // the parts of transactions as their decisions say
+  Rule snapshot_digests = true;    // one replica is read for another only if their digests agree
+  Rule snapshot_in_flight = true;  // a slot whose records recovery changes has no digest
+  // Range streams (maintenance/range_stream.h).
+  Rule stream_witnesses = true;  // what is not known to be decided needs a majority,
+  Rule stream_shown = true;      // without a primary's own copy that it may take back
+  Rule stream_fences = true;     // a frame that was read before the fence is refused
+  Rule stream_merges = true;     // with the records that are only on the disk, too
+  // Leases (state/cache_generations.h, replica/leases.h).
+  Rule validate_granted = true;   // validation needs the grants of all to the primary
+  Rule validate_by_roots = true;  // a whole vnode joins only where the roots are equal,
+  Rule doubt_invalidates = true;  // and leaves when others may have more of it than its primary
+  Rule settle_finished =
+      true;                    // equal roots show a write to be decided only if it was over before,
+  Rule settle_present = true;  // and has not arrived since
+  Rule heed_changes = true;    // a change at the lease's grantor ends the generation
+  Rule heed_closed = true;     // a lease leaves vnodes out of which the reader lacks a write
+  Rule tell_leased = true;     // one replica's word does for a read only if a lease covers it
+  Rule leases_end = true;      // a reader uses a lease only as long as it lasts,
+  Rule lease_from_asking = true;   // counted from when it was asked for
+  Rule leases_hold_writes = true;  // a write waits for the lease holders
+  Rule leases_hold_grants = true;  // a vnode is granted to another only when nobody counts on it
+  Rule leases_hold_starts = true;  // a restarted node may have given some and forgotten them
+  Rule mend_differences = true;    // what anti-entropy finds is mended
+  Rule settle_with_all = true;  // only of what all replicas hold is let go (maintenance/settler.h)
+  Rule widen_scripts = true;    // a run of a script that lacked a key counts for nothing
+  Rule fill_first = true;  // a replacement counts only when it is filled (maintenance/filler.h)
+  // Moving data (cluster/members_change.cc).
+  Rule fill_moved = true;          // the old replicas go when the new ones are filled
+  Rule clean_first = true;         // a node gets a vnode back only after its cleanup
+  Rule hold_displaced = true;      // nobody writes a key while it may get another slot
+  Rule hints_until_ack = true;     // a hint is kept until its replica has it durably
+  Rule hints_hold_floors = true;   // nothing is let go of of which somebody keeps a hint
+  Rule heed_polls = true;          // also in a large cluster (maintenance/settler.h)
+  Rule hints_for_all = true;       // whose replica is none any more (maintenance/hint_keeper.h)
+  Rule roster_by_majority = true;  // changes of users and functions are ordered by a majority
+  Rule roster_told_first = true;   // and answered when the nodes that can be reached have them
+  Rule share_time = true;          // keys expire by the cluster's time, not by each node's clock
+  // Disasters (rollback/rollback_guard.h, cluster/members_recovery.cc).
+  Rule refuse_rollbacks = true;  // no link to a disk that lacks what it has told
+  Rule new_timelines = true;     // each start has its own
+  Rule sync_marks = true;        // a mark is told when it is durable
+  Rule mark_tombstones = true;   // marks are stored before a tombstone is collected
+  Rule inherit_marks = true;     // a node that is filled takes them over
+  Rule vote_on_cancel = true;    // so a move is either finished or cancelled
+  Rule cancel_blocking = true;   // a move that costs a vnode its majority is cancelled
+  Rule recover_from_all = true;  // all surviving replicas are asked, not a majority of them
+  Rule refuse_given_up = true;
+  // While members are down (docs/internals/outages.md).
+  Rule member_majority = true;     // a majority of all members chooses a topology
+  Rule redeal_replaced = true;     // a replacement ends the requests of earlier epochs
+  Rule outwait_leases = true;      // of a replaced node, before its successor's epoch is served
+  Rule await_sources = true;       // a node is replaced only if its successor can be filled
+  Rule plan_around = true;         // no vnode moves to a node that is down
+  Rule fixed_stand_ins = true;     // no other node takes a vnode's hints
+  Rule former_stand_ins = true;    // they hold back its tombstones until they are empty
+  Rule sloppy_spans_zones = true;  // one zone of three is no sloppy quorum
+  Rule veto_passing_over = true;   // a member that any replica reaches hears of a tombstone
+  // `expired` events (maintenance/sweeper.h, channels/event_delivery.h).
+  Rule spare_late_expiries = true;  // no range deletes them (replica/expiry_column.h)
+  Rule sweep_durable = true;        // a sweep reads all entries that are not late
+  Rule expire_by_write = true;      // a majority orders an expiry, not each replica's own sweeper
+  Rule tell_unknown = true;         // it is told also if the outcome of that write is unknown,
+  Rule expire_decided = true;  // so no undecided write may be left that gives the key more time
+  Rule resend_events = true;   // until the subscribers' node has answered,
+  Rule drop_repeats = true;    // which delivers each once
+  // Sites (primary/primary_local.cc, tests/sim/sites_test.cc).
+  Rule local_base = true;        // a local write first reads a majority of its site
+  Rule local_acks = true;        // only the acks of its site count
+  Rule local_reads = true;       // a local read asks a majority of its site
+  Rule local_plain_only = true;  // what reads before it writes needs a majority of all sites,
+  Rule await_site = true;        // and waits for one of its client's site
+  Rule site_barrier = true;      // an atomic batch is answered when that site shows it
+  Rule local_many_keys = true;   // reads that combine keys stay in the site
+  Rule local_repair = true;      // a site that is cut off mends its own replicas
+  Rule local_pages = true;       // a replica of its site runs a local read that lacks pages
+  Rule yield_to_local = true;    // a write that is stuck does not hold up local ones
+  Rule follow_links = true;      // timeouts grow with measured round trips
+  Rule far_leases = true;        // a flush outwaits the longer leases of other sites
+  // Search (docs/internals/search.md, tests/sim/search_test.cc).
+  Rule restore_marks = true;   // marks outlast a restart
+  Rule index_shown = true;     // a primary's own copy is not indexed before it is committed
+  Rule keep_marks = true;      // of a key that has such a copy,
+  Rule await_pages = true;     // or whose pages are not all here
+  Rule compare_vnodes = true;  // with a majority, before their primary answers
+  Rule confirm_stamps = true;  // for each query
+  Rule read_marked = true;     // marked keys are tested directly,
+  Rule read_undecided = true;  // and so are those of undecided groups
+  Rule search_expiry = true;   // it is applied at query time,
+  Rule search_flushes = true;  // as are flush watermarks
+  Rule search_all = true;      // no vnode is left out
+  Rule await_build = true;     // an index answers when it is built
+  Rule index_first = true;     // a new replica counts when its indexes are built
+
+  // Liveness (tests/sim/liveness_test.cc).
+  Rule route_around = true;     // broken links (membership/broken_links.h)
+  Rule repair_misses = true;    // at once (maintenance/catch_up.h)
+  Rule bound_takeovers = true;  // they do not push clocks far ahead (primary/held_grants.h)
+  Rule link_grace = true;       // a new member, or a clock that was just set, breaks no link
+  Rule announce_links = true;   // also those that no third node bridges
+  Rule tell_version = true;     // of the cluster (membership/peer_versions.h)
+  // Not a rule that anything depends on: without it every replica runs what it is asked, so that
+  // several are primary all the time.
+  Rule first_alive_is_primary = true;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_REQUEST_RULES_H_
