@@ -16,8 +16,8 @@ from kindred import (BINARY, Client, Cluster, ReplyError, Server, free_port, inf
                      wait_until)
 from large_collections import TYPES, element, fill, is_whole, pages_of  # noqa: E402
 from load import Load  # noqa: E402
-from outages import (attempt, field, for_keys, kill, short_id, start_empty, tombstones,  # noqa: E402
-                     tool, wait_whole, zoned_cluster)
+from outages import (field, for_keys, kill, short_id, start_empty, tombstones, tool,  # noqa: E402
+                     wait_whole, zoned_cluster)
 from released_redis8 import check_redis8, redis8_keys, write_redis8  # noqa: E402
 
 RELEASED = ""
@@ -310,19 +310,16 @@ def test_zones_are_lost_during_and_after_an_upgrade(directory: str) -> None:
         for weight, server in enumerate(cluster[:2], 2):
             tool("weight", at, short_id(at), weight)
             upgrade(server)
-        # One dead node is replaced as before. The new rules wait for the last old member.
         kill(cluster, [cluster[4]])
         cluster[4].binary = BINARY
         start_empty([cluster[4]], [at])
         wait_whole(cluster.servers)
+        # The whole zone is replaced, by one node of each release.
         dead, _ = kill(cluster, cluster[4:])
-        assert "all members are upgraded" in attempt("give-up", at, dead)[1]
-        tool("weight", at, short_id(at), 1)
-        start_empty([cluster[4]], [at])
-        wait_until(lambda: "until all members are upgraded" in cluster[4].log_text())
-        cluster[5].binary = BINARY
-        cluster[5].start()
+        tool("give-up", cluster[2], dead)
+        start_empty(cluster[4:], [at])
         wait_whole(cluster.servers)
+        upgrade(cluster[5])
         upgrade(cluster[2])
         wait_until(lambda: protocols(cluster) == {field(at, "peer_protocol")})
 
@@ -340,21 +337,38 @@ def test_zones_are_lost_during_and_after_an_upgrade(directory: str) -> None:
     load.check([cluster[0]])
 
 
-def test_search_starts_with_the_last_upgrade(directory: str) -> None:
+def test_an_old_node_restarts_while_a_member_is_down(directory: str) -> None:
+    cluster = Cluster(directory)
+    old, new, absent = cluster
+    old.binary = absent.binary = RELEASED
+    cluster.start()
+    kill(cluster, [absent])
+    for count, end in enumerate((old.stop, old.kill)):
+        end()
+        old.start()
+        cluster.wait_ready(alive=2)
+        assert set(for_keys(old, "incr", "KEY")) == {2 * count + 1}
+        assert set(for_keys(new, "incr", "KEY")) == {2 * count + 2}
+        for server in (old, new):
+            refusals = for_keys(server, "with", "w", "all", "incr", "KEY")
+            assert all(str(reply).startswith("NOQUORUM") for reply in refusals), refusals
+    absent.binary = BINARY
+    start_empty([absent], [old])
+    wait_whole(cluster.servers, b"4")
+    assert protocols(cluster) == {field(old, "peer_protocol")}
+
+
+def test_search_works_through_either_release(directory: str) -> None:
     cluster = Cluster(directory)
     cluster[0].binary = RELEASED
-    with cluster.start()[1].client() as client:
-        client.pipeline([indexes.document(i) for i in range(100)])
-        assert "upgraded" in indexes.error_of(client, "ft.create", "docs", *indexes.SCHEMA)
-        assert cluster[0].stop() == 0
-        cluster[0].binary = BINARY
-        cluster[0].start().wait_ready()
-        wait_until(lambda: protocols(cluster) == {field(cluster[1], "peer_protocol")})
-        client("ft.create", "docs", *indexes.SCHEMA)
-        assert indexes.count(client) == 100
+    with cluster.start()[0].client() as old, cluster[1].client() as new:
+        old.pipeline([indexes.document(i) for i in range(50)])
+        new("ft.create", "docs", *indexes.SCHEMA)
+        new.pipeline([indexes.document(i) for i in range(50, 100)])
+        assert indexes.count(old) == indexes.count(new) == 100
 
 
-def test_an_index_is_rebuilt_after_the_release_has_written(directory: str) -> None:
+def test_an_index_has_what_the_release_has_written(directory: str) -> None:
     server = Server(os.path.join(directory, "node"), free_port())
     add_user_and_function(server.start().wait_ready(), "before")
     with server.client() as client:
