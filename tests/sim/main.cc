@@ -29,6 +29,11 @@ uint64_t Split(uint64_t jobs, std::vector<pid_t>* others) {
   return 0;
 }
 
+std::string VerdictOf(const kindred::RunResult& result) {
+  if (!result.violation.empty()) return result.violation;
+  return result.undecided.empty() ? "passed" : "undecided: " + result.undecided;
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -68,8 +73,8 @@ int main(int argc, char** argv) {
     options.trace = true;
     const kindred::RunResult result = run(seed);
     std::printf("seed %llu: %s\n", static_cast<unsigned long long>(seed),
-                result.violation.empty() ? "passed" : result.violation.c_str());
-    return result.violation.empty() ? 0 : 1;
+                VerdictOf(result).c_str());
+    return result.violation.empty() && result.undecided.empty() ? 0 : 1;
   }
   uint64_t failed = 0, answered = 0, writes = 0, hinted = 0, undecided = 0;
   std::vector<pid_t> others;
@@ -84,12 +89,11 @@ int main(int argc, char** argv) {
     answered += result.answered;
     writes += result.writes;
     hinted += result.hinted;
-    undecided += result.undecided;
-    if (result.violation.empty()) continue;
-    ++failed;
+    if (result.violation.empty() && result.undecided.empty()) continue;
+    ++(result.violation.empty() ? undecided : failed);
     const std::string world = swarm ? " with" + kindred::Describe(options_of(s)) : "";
     std::printf("seed %llu%s: %s\n", static_cast<unsigned long long>(s), world.c_str(),
-                result.violation.c_str());
+                VerdictOf(result).c_str());
     std::fflush(stdout);
   }
   std::printf("%llu requests answered, %llu writes acknowledged, %llu histories undecided\n",
@@ -98,7 +102,12 @@ int main(int argc, char** argv) {
   if (options.stand_ins) {
     std::printf("%llu hints\n", static_cast<unsigned long long>(hinted));
   }
-  std::printf("%llu passed, %llu failed\n", static_cast<unsigned long long>(also.size() - failed),
+  const uint64_t passed = also.size() - failed - undecided;
+  if (kindred::AreTooManyUndecided(undecided, also.size())) {
+    std::printf("more than 1 in 20 histories are undecided, so these count as failed\n");
+    failed += undecided;
+  }
+  std::printf("%llu passed, %llu failed\n", static_cast<unsigned long long>(passed),
               static_cast<unsigned long long>(failed));
   std::fflush(stdout);
   for (const pid_t other : others) {

@@ -23,7 +23,7 @@ constexpr int kReadRoundsMax = 12;
 constexpr int kFillRoundsMax = 12;
 constexpr int kSweepsMax = 10;
 constexpr uint64_t kSearchStepsMax = 3'000'000;
-constexpr uint64_t kGroupSearchStepsMax = 50'000;  // whose contents are many
+constexpr uint64_t kOrderGuessesMax = 5000;
 
 // What the replicas of a key hold differs, or nothing.
 std::string Differs(World& world, const std::string& name, std::string* bytes) {
@@ -179,6 +179,12 @@ std::string CheckCounter(const std::vector<Op>& history, const std::string& byte
          std::to_string(acknowledged) + ", unknown " + std::to_string(unknown);
 }
 
+void Note(const Finding& finding, const std::string& property, RunResult* result) {
+  if (finding.verdict == Judgement::kLinearizable) return;
+  std::string& first = finding.verdict == Judgement::kNot ? result->violation : result->undecided;
+  if (first.empty()) first = property + ": " + finding.details;
+}
+
 }  // namespace
 
 // What would have come to an end by now, if no node waited for anything. Whoever has heard of times
@@ -230,20 +236,16 @@ RunResult RunSeed(uint64_t seed, const WorldOptions& options) {
   std::map<std::string, std::vector<Op>> by_key;
   for (const Op& op : workload.history()) by_key[op.key].push_back(op);
   for (const Op& op : workload.pipelines().history()) by_key[op.key].push_back(op);
-  for (const Op& op : workload.transactions().history()) by_key[op.key].push_back(op);
   for (const Op& op : workload.collections().history()) by_key[op.key].push_back(op);
   for (const Op& op : workload.collections().documents().history()) by_key[op.key].push_back(op);
   for (const Op& op : workload.user_changes().history()) by_key[op.key].push_back(op);
-  for (auto& [key, ops] : by_key) {
+  for (const auto& [key, ops] : by_key) {
     if (key.front() == 'm' || key.front() == 'h') continue;  // unguarded writes: no register
-    const bool groups = ops.front().kind == OpKind::kGroup;
-    const Finding finding = CheckKey(ops, groups ? kGroupSearchStepsMax : kSearchStepsMax);
-    if (finding.verdict == Judgement::kUndecided) result.undecided = true;
-    if (finding.verdict == Judgement::kNot) {
-      result.violation = key + " is not linearizable: " + finding.details;
-      return result;
-    }
+    Note(CheckKey(ops, kSearchStepsMax), "linearizability of " + key, &result);
   }
+  Note(CheckSerializability(workload.transactions().history(), kOrderGuessesMax),
+       "serializability of transactions", &result);
+  if (!result.violation.empty()) return result;
   for (const std::string& wrong :
        {workload.wrong(),
         workload.collections().Wrong(),

@@ -12,13 +12,18 @@ namespace kindred {
 struct RunResult {
   std::string violation;  // empty: the seed passed
   uint64_t trace_hash = 0;
-  uint64_t answered = 0;   // requests
-  uint64_t writes = 0;     // acknowledged, on linearizable keys
-  uint64_t hinted = 0;     // messages to stand-ins
-  bool undecided = false;  // the search for a linear order was given up
+  uint64_t answered = 0;  // requests
+  uint64_t writes = 0;    // acknowledged, on linearizable keys
+  uint64_t hinted = 0;    // messages to stand-ins
+  std::string undecided;  // a history that its checker has given up on; empty: none
 };
 
 RunResult RunSeed(uint64_t seed, const WorldOptions& options);
+
+// An undecided seed has not passed. More than one in twenty fail a run of many.
+inline bool AreTooManyUndecided(uint64_t undecided, uint64_t seeds) {
+  return undecided * 20 > seeds;
+}
 
 }  // namespace kindred
 

@@ -11,14 +11,13 @@ namespace {
 
 constexpr size_t kTransactionOpsMax = 150;
 
-// As the checker's operations have it (lincheck.h): keys are numbers there.
-std::string NameOf(const std::vector<std::vector<std::string>>& commands) {
-  std::string name;
-  for (const auto& args : commands) {
-    name += (name.empty() ? "" : ";") + args[0] + " " + args[1].back();
-    if (args.size() > 2) name += " " + args[2];
+std::vector<std::vector<std::string>> AsCommands(const std::vector<KeyAccess>& accesses) {
+  std::vector<std::vector<std::string>> commands;
+  for (const KeyAccess& access : accesses) {
+    commands.push_back({access.command(), access.key});
+    if (access.kind != KeyAccess::Kind::kGet) commands.back().push_back(access.value);
   }
-  return name;
+  return commands;
 }
 
 std::vector<std::string> AsMget(const std::vector<std::vector<std::string>>& gets) {
@@ -27,8 +26,19 @@ std::vector<std::string> AsMget(const std::vector<std::vector<std::string>>& get
   return mget;
 }
 
-std::string AnswerOf(const ReplyNode& node) {
-  return node.type == ReplyNode::Type::kNil ? "nil" : node.text;
+void TakeReply(const ReplyNode& reply, KeyAccess* access) {
+  switch (access->kind) {
+    case KeyAccess::Kind::kGet:
+      CHECK(reply.text.empty() == (reply.type == ReplyNode::Type::kNil));
+      access->value = reply.text;
+      return;
+    case KeyAccess::Kind::kSet:
+      CHECK(reply.text == "OK");
+      return;
+    case KeyAccess::Kind::kAppend:
+      CHECK(reply.integer >= std::ssize(access->value));
+      return;
+  }
 }
 
 }  // namespace
@@ -40,37 +50,35 @@ void Transactions::Run(size_t node) {
   for (size_t i = keys.size() - 1; i > 0; --i) std::swap(keys[i], keys[random.Below(i + 1)]);
   keys.resize(1 + random.Below(keys.size()));
   const bool reads = random.Chance(0.3);
-  std::vector<std::vector<std::string>> commands;
+  using enum KeyAccess::Kind;
+  std::vector<KeyAccess> accesses;
   for (const std::string& key : keys) {
     if (reads || random.Chance(0.3)) {
-      commands.push_back({"get", key});
+      accesses.push_back({kGet, key, {}});
     } else {
       // A key that is only set is written blindly.
-      if (random.Chance(0.3)) commands.push_back({"get", key});
-      commands.push_back({"set", key, "v" + std::to_string(++last_value_)});
+      if (random.Chance(0.3)) accesses.push_back({kGet, key, {}});
+      const uint64_t number = ++last_value_;
+      accesses.push_back({number % 3 == 0 ? kAppend : kSet, key, std::to_string(number) + ","});
     }
   }
-  Issue(node, std::move(commands), Consistency());
+  Issue(node, std::move(accesses), Consistency());
 }
 
 void Transactions::ReadAll(size_t node, const Consistency& consistency) {
-  std::vector<std::vector<std::string>> all;
+  std::vector<KeyAccess> all;
   for (const std::string& key : Keys()) {
-    all.push_back({"get", key});
+    all.push_back({KeyAccess::Kind::kGet, key, {}});
     Issue(node, {all.back()}, consistency);
   }
   Issue(node, std::move(all), Consistency());
 }
 
-void Transactions::Issue(size_t node, std::vector<std::vector<std::string>> commands,
+void Transactions::Issue(size_t node, std::vector<KeyAccess> accesses,
                          const Consistency& consistency) {
   const size_t id = history_.size();
-  Op& op = history_.emplace_back();
-  op.key = "t{t}";
-  op.kind = OpKind::kGroup;
-  op.arg = NameOf(commands);
-  op.start = world_.now_us();
-  op.outcome = OpOutcome::kUnknown;
+  std::vector<std::vector<std::string>> commands = AsCommands(accesses);
+  history_.push_back({std::move(accesses), world_.now_us(), 0, OpOutcome::kUnknown});
   open_[id] = node;
   const bool scripted = !consistency.read.IsLocal() && world_.random().Chance(0.3);
   const auto is_get = [](const auto& args) { return args[0] == "get"; };
@@ -93,15 +101,15 @@ std::vector<std::string> Transactions::AsScript(
     const std::vector<std::vector<std::string>>& commands) {
   constexpr const char* kScript =
       "local replies = {} "
-      "for i = 1, #ARGV, 2 do "
-      "  local reads = ARGV[i + 1] == '' "
-      "  replies[#replies + 1] = reads and redis.call('get', ARGV[i]) "
-      "    or not reads and redis.call('set', ARGV[i], ARGV[i + 1]) "
+      "for i = 1, #ARGV, 3 do "
+      "  local last = ARGV[i] == 'get' and i + 1 or i + 2 "
+      "  replies[#replies + 1] = redis.call(unpack(ARGV, i, last)) "
       "end "
       "return replies";
   std::vector<std::string> declared, arguments;
   for (const auto& args : commands) {
     if (world_.random().Chance(0.5)) declared.push_back(args[1]);
+    arguments.push_back(args[0]);
     arguments.push_back(args[1]);
     arguments.push_back(args.size() > 2 ? args[2] : "");
   }
@@ -114,7 +122,7 @@ std::vector<std::string> Transactions::AsScript(
 void Transactions::OnReply(size_t id, bool is_array, const std::string& reply) {
   CHECK(open_.erase(id) == 1);
   world_.Trace("transaction " + std::to_string(id) + " " + reply);
-  Op& op = history_[id];
+  ObservedTransaction& op = history_[id];
   op.end = world_.now_us();
   if (reply.starts_with('-')) {
     const bool refused = reply.find("nothing was done") != std::string::npos;
@@ -125,13 +133,14 @@ void Transactions::OnReply(size_t id, bool is_array, const std::string& reply) {
   ReplyNode node;
   const auto used = ParseReply(reply, &node);
   CHECK(used.ok() && used->has_value());
-  std::string answers;
-  if (!is_array) answers = AnswerOf(node);
-  for (const ReplyNode& item : node.items) {
-    answers += (&item == &node.items.front() ? "" : ";") + AnswerOf(item);
-  }
   op.outcome = OpOutcome::kDone;
-  op.value = std::move(answers);
+  if (is_array && node.items.size() != op.accesses.size()) {
+    // The checker reports it as a value that nobody wrote.
+    op.accesses.insert(op.accesses.begin(), {KeyAccess::Kind::kGet, Keys()[0], reply + ","});
+    return;
+  }
+  for (size_t i = 0; i < op.accesses.size(); ++i)
+    TakeReply(is_array ? node.items[i] : node, &op.accesses[i]);
 }
 
 void Transactions::OnCrash(size_t node) {

@@ -1,7 +1,6 @@
 // Clients that run commands on three keys of one slot: alone, or several of them as one, in a group
-// or by a script, on keys that overlap with those of others in every way. All three keys together
-// are one register for the checker, so that a group which shows in part, at any moment, is no
-// group.
+// or by a script, on keys that overlap with those of others in every way. Their history has to be
+// strictly serializable (serializability.h).
 #ifndef KINDRED_TESTS_SIM_TRANSACTIONS_H_
 #define KINDRED_TESTS_SIM_TRANSACTIONS_H_
 
@@ -10,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/sim/lincheck.h"
+#include "tests/sim/serializability.h"
 #include "tests/sim/world.h"
 
 namespace kindred {
@@ -26,19 +25,18 @@ class Transactions {
   void ReadAll(size_t node, const Consistency& consistency);
   void OnCrash(size_t node);
 
-  const std::vector<Op>& history() const { return history_; }
+  const std::vector<ObservedTransaction>& history() const { return history_; }
   size_t open() const { return open_.size(); }
 
  private:
-  void Issue(size_t node, std::vector<std::vector<std::string>> commands,
-             const Consistency& consistency);
+  void Issue(size_t node, std::vector<KeyAccess> accesses, const Consistency& consistency);
   std::vector<std::string> AsScript(const std::vector<std::vector<std::string>>& commands);
   void OnReply(size_t op, bool is_array, const std::string& reply);
 
   World& world_;
   const uint64_t timeout_ms_;
   uint64_t last_value_ = 0;
-  std::vector<Op> history_;
+  std::vector<ObservedTransaction> history_;
   std::map<size_t, size_t> open_;  // operations that have not been answered, and their nodes
 };
 

@@ -357,7 +357,6 @@ void Workload::Learn(Op* op, const std::string& reply) {
       op->flag = node.integer == 1;
       return;
     case OpKind::kWrite:
-    case OpKind::kGroup:
       return;
   }
 }
