@@ -12,6 +12,7 @@
 #include "request/redundancy.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/run.h"
+#include "tests/sim/sabotage.h"
 #include "topology/moves.h"
 #include "topology/recovery_plan.h"
 
@@ -342,18 +343,13 @@ TEST(RecoverySabotage, ElseItReturns) {
 
 // --- a rule that needs crashes at any moment
 
-bool IsCaughtWithin(uint64_t seeds, const WorldOptions& options) {
-  for (uint64_t seed = 1; seed <= seeds; ++seed) {
-    if (!RunSeed(seed, options).violation.empty()) return true;
-  }
-  return false;
-}
-
 TEST(RollbackSabotage, AMarkThatIsNotSyncedRaisesAFalseAlarm) {
-  WorldOptions options;
-  options.marks = true;
-  options.rules.sync_marks = false;
-  EXPECT_TRUE(IsCaughtWithin(200, options));
+  EXPECT_TRUE(IsCaughtWithin(200, &Rules::sync_marks, [](uint64_t seed, const Rules& rules) {
+    WorldOptions options;
+    options.marks = true;
+    options.rules = rules;
+    return RunSeed(seed, options).violation;
+  }));
 }
 
 // --- an operator who does anything

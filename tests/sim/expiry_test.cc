@@ -12,6 +12,7 @@
 #include "replica/stored_entries.h"
 #include "store/keys.h"
 #include "tests/sim/operator.h"
+#include "tests/sim/sabotage.h"
 #include "tests/sim/world.h"
 
 namespace kindred {
@@ -148,16 +149,11 @@ void ExpectEachHeardOnce(Trouble trouble, uint64_t seeds) {
   EXPECT_GT(expired, 20 * seeds);
 }
 
-// Few seeds show some rules, so their search begins at one that has.
-bool IsMissed(Rule Rules::*rule, uint64_t first_seed = 1) {
-  Rules rules;
-  rules.*rule = false;
-  size_t expired = 0;
-  for (uint64_t seed = first_seed; seed < first_seed + 200; ++seed) {
-    if (!RunExpiries(seed, Trouble::kFaults, rules, &expired).empty())
-      return RunExpiries(seed, Trouble::kFaults, {}, &expired).empty();
-  }
-  return false;
+testing::AssertionResult IsMissed(Rule Rules::*rule) {
+  return IsCaughtWithin(200, rule, [](uint64_t seed, const Rules& rules) {
+    size_t expired = 0;
+    return RunExpiries(seed, Trouble::kFaults, rules, &expired);
+  });
 }
 
 TEST(ExpiredEvents, ComeOnceThroughPausesAndPartitions) {
@@ -169,10 +165,10 @@ TEST(ExpiredEvents, ComeOnceThroughARollingRestart) {
 }
 TEST(ExpiredEvents, ComeOnceWhileNodesJoin) { ExpectEachHeardOnce(Trouble::kJoins, 20); }
 
+// Rules::expire_decided has its scenario in golden/rare_rules_test.cc.
 TEST(ExpiredEvents, EachRuleThatIsLeftOutIsNoticed) {
   EXPECT_TRUE(IsMissed(&Rules::expire_by_write));
   EXPECT_TRUE(IsMissed(&Rules::tell_unknown));
-  EXPECT_TRUE(IsMissed(&Rules::expire_decided, 565));
   EXPECT_TRUE(IsMissed(&Rules::resend_events));
   EXPECT_TRUE(IsMissed(&Rules::drop_repeats));
 }
@@ -217,11 +213,9 @@ TEST(ExpiryRanges, DeleteOnlyWhatWasSwept) {
 
 TEST(ExpiryRanges, EachRuleThatIsLeftOutIsNoticed) {
   for (const auto rule : {&Rules::spare_late_expiries, &Rules::sweep_durable}) {
-    Rules rules;
-    rules.*rule = false;
-    uint64_t seed = 1;
-    while (seed <= 20 && LostExpiryEntries(seed, rules) == 0) ++seed;
-    EXPECT_LE(seed, 20u);
+    EXPECT_TRUE(IsCaughtWithin(20, rule, [](uint64_t seed, const Rules& rules) {
+      return LostExpiryEntries(seed, rules) == 0 ? "" : "an entry is lost";
+    }));
   }
 }
 

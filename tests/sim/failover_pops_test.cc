@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "tests/sim/sabotage.h"
 #include "tests/sim/world.h"
 
 namespace kindred {
@@ -72,9 +73,9 @@ TEST(BlockingPops, LoseNoJobWhenAnotherNodeCrashes) {
 }
 
 TEST(BlockingPops, LoseJobsIfThePrimaryRunsThem) {
-  uint64_t seed = 1;
-  while (seed <= 40 && HandsOutEachJobOnce(seed, false)) ++seed;
-  EXPECT_LE(seed, 40u);
+  EXPECT_TRUE(IsCaughtWithin(40, [](uint64_t seed, bool has_rule) {
+    return HandsOutEachJobOnce(seed, has_rule) ? "" : "a job is lost";
+  }));
 }
 
 }  // namespace

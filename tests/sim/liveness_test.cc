@@ -8,6 +8,7 @@
 #include <string>
 
 #include "tests/sim/liveness_bounds.h"
+#include "tests/sim/sabotage.h"
 #include "tests/sim/steady_clients.h"
 #include "tests/sim/world.h"
 
@@ -154,24 +155,24 @@ TEST_P(LastingFault, ClientsAreServedAndReplicasAgree) {
 INSTANTIATE_TEST_SUITE_P(Liveness, LastingFault, testing::ValuesIn(kStories),
                          [](const auto& story) { return story.param.name; });
 
-// Whether some seed of the story has this finding.
-bool Finds(std::string Findings::*finding, std::string_view name, const Rules& rules) {
+// Whether the story has this finding without the rule.
+testing::AssertionResult Finds(std::string Findings::*finding, std::string_view name,
+                               Rule Rules::*rule) {
   const Story& story = *std::ranges::find(kStories, name, &Story::name);
-  for (uint64_t seed = 1; seed <= 5 * kSeeds; ++seed) {
-    if (!(Tell(story, seed, rules).*finding).empty()) return true;
-  }
-  return false;
+  return IsCaughtWithin(5 * kSeeds, rule, [&](uint64_t seed, const Rules& rules) {
+    return Tell(story, seed, rules).*finding;
+  });
 }
 
 TEST(LivenessSabotage, ClientsAreUnservedWithoutRoutingAround) {
   for (const char* name : {"Cut", "OneSideDials", "VerySlowLink", "RingOfFive"}) {
-    EXPECT_TRUE(Finds(&Findings::unserved, name, {.route_around = false})) << name;
+    EXPECT_TRUE(Finds(&Findings::unserved, name, &Rules::route_around)) << name;
   }
 }
 
 TEST(LivenessSabotage, ReplicasDisagreeWithoutTheRepairOfMisses) {
   for (const char* name : {"OneStaysDead", "Leave"}) {
-    EXPECT_TRUE(Finds(&Findings::disagreement, name, {.repair_misses = false})) << name;
+    EXPECT_TRUE(Finds(&Findings::disagreement, name, &Rules::repair_misses)) << name;
   }
 }
 
@@ -219,21 +220,25 @@ bool ASlowStartBreaksALink(uint64_t seed, const Rules& rules) {
   return SeesABrokenLinkWithin(world, 2 * kSecondUs);
 }
 
-bool InSomeSeed(bool (*happens)(uint64_t, const Rules&), const Rules& rules) {
+bool InSomeSeed(bool (*happens)(uint64_t, const Rules&)) {
   for (uint64_t seed = 1; seed <= 3 * kSeeds; ++seed) {
-    if (happens(seed, rules)) return true;
+    if (happens(seed, {})) return true;
   }
   return false;
 }
 
 TEST(Liveness, GoodLinksAreNotTakenForBroken) {
-  EXPECT_FALSE(InSomeSeed(AClockBreaksALink, {}));
-  EXPECT_FALSE(InSomeSeed(ASlowStartBreaksALink, {}));
+  EXPECT_FALSE(InSomeSeed(AClockBreaksALink));
+  EXPECT_FALSE(InSomeSeed(ASlowStartBreaksALink));
 }
 
 TEST(LivenessSabotage, GoodLinksAreTakenForBrokenWithoutTheGrace) {
-  EXPECT_TRUE(InSomeSeed(AClockBreaksALink, {.link_grace = false}));
-  EXPECT_TRUE(InSomeSeed(ASlowStartBreaksALink, {.link_grace = false}));
+  for (const auto happens : {AClockBreaksALink, ASlowStartBreaksALink}) {
+    EXPECT_TRUE(
+        IsCaughtWithin(3 * kSeeds, &Rules::link_grace, [&](uint64_t seed, const Rules& rules) {
+          return happens(seed, rules) ? "a link counts as broken" : "";
+        }));
+  }
 }
 
 TEST(Takeovers, DoNotLetAWrongClockGiveTheTimeAfterARestartOfAll) {

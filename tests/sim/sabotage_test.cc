@@ -1,6 +1,8 @@
 // The simulator has to notice what it is there for: each rule that is left out is caught within a
 // bounded number of seeds. A variant that is no longer caught means that a checker sleeps, or that
 // the faults have become too mild.
+#include "tests/sim/sabotage.h"
+
 #include <string>
 
 #include "gtest/gtest.h"
@@ -22,14 +24,22 @@ TEST_P(Sabotage, IsCaught) {
   WorldOptions options;
   options.duels = GetParam().duels;
   ASSERT_TRUE(LeaveOut(GetParam().rule, &options));
-  for (uint64_t seed = 1; seed <= GetParam().seeds_max; ++seed) {
-    const RunResult result = RunSeed(seed, options);
-    if (result.violation.empty()) continue;
-    RecordProperty("seed", std::to_string(seed));
-    RecordProperty("violation", result.violation);
-    return;
-  }
-  FAIL() << "no seed has noticed that this is left out: " << GetParam().rule;
+  const WorldOptions control = PutBack(GetParam().rule, options);
+  EXPECT_TRUE(IsCaughtWithin(GetParam().seeds_max, [&](uint64_t seed, bool has_rule) {
+    const RunResult result = RunSeed(seed, has_rule ? control : options);
+    return has_rule ? result.violation + result.undecided : result.violation;
+  }));
+}
+
+TEST(SabotageSearch, NeedsSeveralSeedsThatPassWithTheRule) {
+  const auto is_caught = [](uint64_t seeds, uint64_t always_failing) {
+    return IsCaughtWithin(seeds, [=](uint64_t seed, bool has_rule) {
+      return seed == always_failing || (seed % 3 == 0 && !has_rule) ? "wrong" : "";
+    });
+  };
+  EXPECT_TRUE(is_caught(6, 0));
+  EXPECT_FALSE(is_caught(5, 0));
+  EXPECT_FALSE(is_caught(9, 3));
 }
 
 // GrantersBase is none of them: the guard hides from all but one seed in ten thousand that it is
@@ -88,7 +98,8 @@ INSTANTIATE_TEST_SUITE_P(
         Variant{"LocalBase", false, 500}, Variant{"LocalReads", false, 500},
         Variant{"LocalPlainOnly", false, 500}, Variant{"StreamMerges", false, 500},
         Variant{"VoteByShare", false, 2000}, Variant{"PrepareAll", false, 2000},
-        Variant{"ReadUnlessBlind", false, 500}, Variant{"SettleFinished", false, 1000}),
+        Variant{"ReadUnlessBlind", false, 500}, Variant{"SettleFinished", false, 1000},
+        Variant{"ShareTime", false, 500}),
     [](const auto& variant) { return variant.param.rule; });
 
 }  // namespace

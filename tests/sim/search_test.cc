@@ -9,6 +9,7 @@
 #include "indexing/indexes.h"
 #include "message/search_messages.h"
 #include "tests/sim/operator.h"
+#include "tests/sim/sabotage.h"
 #include "tests/sim/searches.h"
 #include "tests/sim/swarm.h"
 
@@ -56,17 +57,12 @@ TEST(Search, FindsEveryAcknowledgedWriteAndNoneThatIsLost) {
 }
 
 // A mark that stays would only show that the rule is missing, and not what it is for.
-bool SearchesFailWithout(Rule Rules::*rule) {
-  Rules rules;
-  rules.*rule = false;
-  size_t answered = 0;
-  for (uint64_t seed = 1; seed <= 2000; ++seed) {
+testing::AssertionResult SearchesFailWithout(Rule Rules::*rule) {
+  return IsCaughtWithin(2000, rule, [rule](uint64_t seed, const Rules& rules) {
+    size_t answered = 0;
     const std::string wrong = RunSearches(seed, rules, &answered);
-    if (wrong.empty() || wrong.starts_with("a mark")) continue;
-    std::cout << "seed " << seed << ": " << wrong << "\n";
-    return true;
-  }
-  return false;
+    return Sabotaged(rules.*rule) && wrong.starts_with("a mark") ? "" : wrong;
+  });
 }
 
 TEST(SearchSabotage, RestoreMarks) { EXPECT_TRUE(SearchesFailWithout(&Rules::restore_marks)); }

@@ -9,6 +9,7 @@
 
 #include "clients/admission.h"
 #include "tests/sim/exact_clients.h"
+#include "tests/sim/sabotage.h"
 
 namespace kindred {
 namespace {
@@ -60,11 +61,11 @@ void ExpectNoErrorFrom(Fault fault) {
     EXPECT_EQ(LiveThrough(fault, seed), "") << seed;
 }
 
-bool GivesErrors(Fault fault, const Rules& rules) {
-  for (uint64_t seed = 1; seed <= 40; ++seed) {
-    if (LiveThrough(fault, seed, rules).find("NOQUORUM") != std::string::npos) return true;
-  }
-  return false;
+testing::AssertionResult GivesErrorsWithout(Fault fault, Rule Rules::*rule) {
+  return IsCaughtWithin(40, rule, [=](uint64_t seed, const Rules& rules) {
+    const std::string wrong = LiveThrough(fault, seed, rules);
+    return Sabotaged(rules.*rule) && wrong.find("NOQUORUM") == std::string::npos ? "" : wrong;
+  });
 }
 
 TEST(NoError, FromAKilledNode) { ExpectNoErrorFrom(Fault::kKill); }
@@ -73,10 +74,10 @@ TEST(NoError, FromAPauseOfAllNodes) { ExpectNoErrorFrom(Fault::kFreezeAll); }
 TEST(NoError, FromABurstOnSlowProcessors) { ExpectNoErrorFrom(Fault::kBurst); }
 
 TEST(NoErrorSabotage, WithoutRetries) {
-  EXPECT_TRUE(GivesErrors(Fault::kKill, {.retry_writes = false}));
+  EXPECT_TRUE(GivesErrorsWithout(Fault::kKill, &Rules::retry_writes));
 }
 TEST(NoErrorSabotage, WithFixedDeadlines) {
-  EXPECT_TRUE(GivesErrors(Fault::kBurst, {.time_silence = false}));
+  EXPECT_TRUE(GivesErrorsWithout(Fault::kBurst, &Rules::time_silence));
 }
 
 TEST(NoMajority, IsReportedAfterOneTimeout) {

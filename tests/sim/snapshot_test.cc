@@ -15,6 +15,7 @@
 #include "replica/stored_entries.h"
 #include "resp/reply_parser.h"
 #include "store/keys.h"
+#include "tests/sim/sabotage.h"
 #include "tests/sim/swarm.h"
 #include "topology/slot.h"
 #include "tree/tree_stop.h"
@@ -228,13 +229,12 @@ TEST(Snapshots, HoldWholeTransactionsAndAllAcknowledgedWrites) {
   EXPECT_GT(checked, 3 * seeds);
 }
 
-bool SnapshotsFailWithout(Rule Rules::*rule) {
-  for (uint64_t seed = 1; seed <= 4000; ++seed) {
+testing::AssertionResult SnapshotsFailWithout(Rule Rules::*rule) {
+  return IsCaughtWithin(4000, rule, [](uint64_t seed, const Rules& rules) {
     WorldOptions options = SnapshotWorld(seed);
-    options.rules.*rule = false;
-    if (!SnapshotStory(seed, options).wrong.empty()) return true;
-  }
-  return false;
+    options.rules = rules;
+    return SnapshotStory(seed, options).wrong;
+  });
 }
 
 TEST(SnapshotSabotage, FreezeStores) { EXPECT_TRUE(SnapshotsFailWithout(&Rules::freeze_stores)); }

@@ -244,6 +244,17 @@ inline bool LeaveOut(std::string_view name, WorldOptions* options) {
   return false;
 }
 
+// The control of a sabotage: the world that LeaveOut has made, with that rule.
+inline WorldOptions PutBack(std::string_view name, WorldOptions options) {
+  options.pieces_keep_order = true;
+  options.links_repeat = false;
+  options.rules.heed_polls = options.rules.whole_groups = true;
+  for (const RuleName& each : kRuleNames) {
+    if (each.name == name) options.rules.*each.rule = true;
+  }
+  return options;
+}
+
 }  // namespace kindred
 
 #endif  // KINDRED_TESTS_SIM_VARIANTS_H_
