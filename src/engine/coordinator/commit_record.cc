@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/check.h"
 #include "coordinator/concluder.h"
 #include "loop/held_records.h"
 #include "request/decision_key.h"
@@ -66,6 +67,7 @@ void ShowOwnCopy(Stripe& stripe, const std::string& key, const std::string& deci
 }  // namespace
 
 void CommitRecord::Open(uint64_t extra_ms, const Turn& turn) {
+  CHECK(!is_open());
   epoch_ = turn.view->dealt_epoch();
   const uint64_t until_ms = turn.time_ms + parts_.settings.decide_ms + extra_ms;
   const Dot since{parts_.clock.actor(), kSinceOfQueueing};
@@ -81,6 +83,7 @@ void CommitRecord::Open(uint64_t extra_ms, const Turn& turn) {
 }
 
 void CommitRecord::Commit(Keys keys, const Job& terms, const Then& then, const Turn& turn) {
+  CHECK(is_open());
   const ClusterView& view = *turn.view;
   std::vector<uint64_t> excused;
   const bool is_steady = epoch_ == view.dealt_epoch() && !view.topology().is_moving() &&
@@ -99,6 +102,7 @@ void CommitRecord::Commit(Keys keys, const Job& terms, const Then& then, const T
 
 void CommitRecord::Write(const std::shared_ptr<const Commands>& decide, bool may_stand,
                          const Job& terms, const Then& then, const Turn& turn) {
+  CHECK(is_open());
   const auto hear = [this, decide, may_stand, &terms, then](JobResult&& result, const Turn& later) {
     const Rules& rules = parts_.settings.rules;
     if (const std::optional<std::string> stands = result.Text()) {
@@ -122,6 +126,7 @@ void CommitRecord::Write(const std::shared_ptr<const Commands>& decide, bool may
 
 // A node that is left out and keeps a share asks for the decision.
 void CommitRecord::Close(Keys keys, bool is_committed, const Turn& turn) {
+  CHECK(is_open() || !is_committed);
   if (!is_open()) return;
   const ClusterView& view = *turn.view;
   const Verdict verdict{std::exchange(key_, {}), is_committed};

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/check.h"
 #include "primary/conclusion.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
@@ -42,6 +43,8 @@ Effort EffortOf(const std::vector<UndecidedGroup>& groups) {
 Concluder::Concluder(const Parts& parts) : parts_(parts) {}
 
 void Concluder::Conclude(std::vector<UndecidedGroup> groups, const Turn& turn) {
+  SLOW_CHECK(Stripe::Mutex::IsNoneHeld());
+  CHECK(!groups.empty());
   if (IsUnderWay(groups, turn)) return;
   std::vector<UndecidedGroup> decided = groups;
   bool heeds = false;
@@ -101,6 +104,7 @@ void Concluder::Doubt(std::vector<UndecidedGroup> groups, const Turn& turn) {
 }
 
 void Concluder::Decide(const std::string& decision, const Turn& turn) {
+  SLOW_CHECK(Stripe::Mutex::IsNoneHeld());
   if (!SplitRecordKey(decision).has_value()) return;
   const std::optional<bool> known = parts_.decisions.Find(decision);
   if (known.has_value() || Sabotaged(parts_.settings.rules.ask_decisions)) {
@@ -130,6 +134,7 @@ void Concluder::OnUnanswered(const std::string& decision, const Turn& turn) {
 }
 
 void Concluder::OnVerdict(const Verdict& verdict, const Turn& turn) {
+  SLOW_CHECK(Stripe::Mutex::IsNoneHeld());
   parts_.decisions.Learn(verdict.decision, verdict.done);
   if (std::ranges::find(verdicts_, verdict.decision, &Verdict::decision) != verdicts_.end()) return;
   size_t keys_left = kShownKeysMax;
@@ -145,6 +150,7 @@ void Concluder::OnVerdict(const Verdict& verdict, const Turn& turn) {
 }
 
 std::set<std::string> Concluder::AwaitedVerdicts() const {
+  SLOW_CHECK(Stripe::Mutex::IsNoneHeld());
   std::set<std::string> decisions;
   for (uint32_t index = 0; index < parts_.stripes.size(); ++index) {
     std::lock_guard lock(parts_.stripes[index].mutex());
@@ -219,6 +225,7 @@ void Concluder::DropOrConfirm(const UndecidedGroup& group, const Turn& turn) {
 // The groups that nobody has touched for a while: whoever is the primary of their keys concludes
 // them, others have him look at a key.
 void Concluder::OnTick(const Turn& turn) {
+  SLOW_CHECK(Stripe::Mutex::IsNoneHeld());
   for (const Verdict& verdict : std::exchange(verdicts_, {})) OnVerdict(verdict, turn);
   if (turn.now_ms < sweep_groups_ms_) return;
   sweep_groups_ms_ = turn.now_ms + kSweepGroupsMs;

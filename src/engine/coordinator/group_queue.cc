@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <span>
 
+#include "base/check.h"
 #include "request/time_limit.h"
 #include "resp/errors.h"
 
@@ -57,7 +58,13 @@ void GroupQueue::OnTick(const Turn& turn) {
   BeginReady(turn);
 }
 
+bool GroupQueue::IsIdle() {
+  std::lock_guard guard(mutex_);
+  return queues_.empty();
+}
+
 void GroupQueue::EndGatherings(const Turn& turn) {
+  SLOW_CHECK(mutex_.IsHeld());
   std::erase_if(gatherings_, [&](const Gathering& each) {
     const bool ends = each.awaited == 0 || turn.now_ms >= each.until_ms;
     if (ends) queues_.Release(each.locks);
@@ -67,11 +74,13 @@ void GroupQueue::EndGatherings(const Turn& turn) {
 }
 
 void GroupQueue::TakeReady(bool stops_time, const Turn& turn) {
+  SLOW_CHECK(mutex_.IsHeld());
   while (const auto first = queues_.Next())
     loops_[turn.loop]->ready.emplace_back(Gather(first))->stops_time = stops_time;
 }
 
 std::shared_ptr<GroupQueue::Batch> GroupQueue::Gather(const std::shared_ptr<Waiting>& first) {
+  SLOW_CHECK(mutex_.IsHeld());
   auto batch = std::make_shared<Batch>(Batch{{first}, first->locks});
   size_t bytes = first->group.commands->ArgumentBytes();
   queues_.Gather(first, [&](const auto& next, std::span<const uint64_t> new_locks) {
@@ -88,6 +97,7 @@ std::shared_ptr<GroupQueue::Batch> GroupQueue::Gather(const std::shared_ptr<Wait
 }
 
 void GroupQueue::BeginReady(const Turn& turn) {
+  SLOW_CHECK(!mutex_.IsHeld());
   OfLoop& own = *loops_[turn.loop];
   if (std::exchange(own.is_beginning, true)) return;  // a job may end at once
   for (; !own.ready.empty(); own.ready.pop_front()) {
@@ -106,6 +116,7 @@ uint32_t GroupQueue::LoopFor(const Batch& batch, const Turn& turn) const {
 }
 
 void GroupQueue::Begin(const std::shared_ptr<Batch>& batch, const Turn& turn) {
+  CHECK(!batch->waiting.empty());
   batch->jobs = batch->size = batch->waiting.size();
   batch->since_ms = turn.now_ms;
   std::vector<Job> jobs;
@@ -116,6 +127,7 @@ void GroupQueue::Begin(const std::shared_ptr<Batch>& batch, const Turn& turn) {
       if (result.outcome == Outcome::kDone || result.outcome == Outcome::kWants)
         batch->has_succeeded = true;
       Answer(loop, number, std::move(result), later);
+      CHECK(batch->jobs > 0);
       if (--batch->jobs == 0) End(*batch, later);
     };
     if (batch->stops_time && waiting->since_ms < turn.now_ms)
@@ -130,6 +142,7 @@ void GroupQueue::Begin(const std::shared_ptr<Batch>& batch, const Turn& turn) {
 }
 
 void GroupQueue::Answer(uint32_t loop, uint64_t number, JobResult&& result, const Turn& turn) {
+  SLOW_CHECK(!mutex_.IsHeld());
   turn.RunOn(loop, [this, number, result = std::move(result)](const Turn& there) mutable {
     const auto then = loops_[there.loop]->thens.extract(number);
     CHECK(!then.empty());

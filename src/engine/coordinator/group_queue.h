@@ -27,6 +27,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/inlined_vector.h"
+#include "base/checked_mutex.h"
 #include "coordinator/group_job.h"
 #include "primary/key_queues.h"
 #include "request/turn.h"
@@ -58,6 +59,8 @@ class GroupQueue {
   // Without locks it starts at once, by itself.
   void Add(Job job, Locks locks, const Turn& turn);
   void OnTick(const Turn& turn);
+  // No job has a lock, or waits for one.
+  bool IsIdle();
 
  private:
   struct Waiting {
@@ -98,7 +101,7 @@ class GroupQueue {
   const Rules& rules_;
   std::vector<OfLoop*> loops_;
 
-  std::mutex mutex_;
+  CheckedMutex<GroupQueue> mutex_;
   KeyQueues<Waiting, &Waiting::locks> queues_;
   std::vector<Gathering> gatherings_;
 };

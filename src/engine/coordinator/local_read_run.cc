@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "base/check.h"
 #include "coordinator/group_run.h"
 #include "replica/stored_entries.h"
 #include "request/locate.h"
@@ -19,7 +20,12 @@ constexpr uint32_t kLocalTriesMax = 16;
 LocalReadRun::LocalReadRun(const CoordinatorParts& parts, Job job, const Turn& turn)
     : parts_(parts),
       job_(WithNeeds(std::move(job), std::make_shared<ScriptNeeds>())),
-      keys_({&job_, 1}, turn.topology()) {}
+      keys_({&job_, 1}, turn.topology()) {
+  CHECK(job_.commands->list.size() == 1);
+  const CommandRow& row = *job_.commands->list.front().row;
+  CHECK(row.kind == RowKind::kManyKeys);
+  CHECK((row.flags & kFlagWrite) == 0);
+}
 
 void LocalReadRun::Run(const Turn& turn) {
   Read({keys_.record_keys().begin(), keys_.record_keys().end()}, turn);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "primary/replier.h"
 #include "resp/errors.h"
 #include "store/keys.h"
@@ -29,6 +30,8 @@ void LockedRun::Run(const Turn& turn) {
 }
 
 std::optional<JobResult> LockedRun::RunLocked(const Turn& turn) {
+  SLOW_CHECK(Stripe::Mutex::IsNoneHeld());
+  CHECK(turn.view->is_alone());
   StripeLocks::Indexes stripes;
   for (const std::string& key : keys_.record_keys()) {
     stripes.push_back(parts_.stripes.IndexOf(turn.view->VnodeOfRecordKey(key)));
@@ -128,6 +131,7 @@ void LockedRun::ComputeBeside(const CachedRecords& entries, const Turn& turn) {
 
 JobResult LockedRun::Write(const StripeLocks::Indexes& stripes, const CachedRecords& entries,
                            const Turn& turn) {
+  CHECK(!computation_->is_void());
   uint64_t read = 0;
   for (const CachedRecord* entry : entries) read = std::max(read, entry->sequence);
   if (!computation_->writes()) return {.after = read};

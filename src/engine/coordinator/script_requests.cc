@@ -4,6 +4,7 @@
 #include <deque>
 #include <vector>
 
+#include "base/check.h"
 #include "base/hash.h"
 #include "request/locate.h"
 #include "resp/errors.h"
@@ -123,6 +124,7 @@ std::shared_ptr<const Commands> LocateGroup(const CoordinatorParts& parts, const
   std::deque<OwnedCall> calls;
   std::deque<std::vector<std::string_view>> scripted;
   for (Request::Command& command : commands) {
+    SLOW_CHECK(command.row->ArityFits(command.args.size()));
     const bool has_no_keys =
         command.row->kind == RowKind::kKeyspace || command.row->kind == RowKind::kSession;
     if (has_no_keys || NeedsScript(*command.row, command.args)) {

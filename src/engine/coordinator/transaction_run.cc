@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "absl/container/flat_hash_set.h"
+#include "base/check.h"
+#include "base/excused.h"
 #include "base/hash.h"
 #include "channels/change_feed.h"
 #include "channels/writer_tag.h"
@@ -69,11 +71,14 @@ TransactionRun::TransactionRun(const CoordinatorParts& parts, std::vector<Job> j
       jobs_(std::move(jobs)),
       terms_(jobs_.front().Part(jobs_.front().commands, nullptr)),
       reads_(jobs_, turn.topology()) {
+  SLOW_CHECK(std::all_of(jobs_.begin() + 1, jobs_.end(),
+                         [this](const Job& each) { return MayRunTogether(jobs_.front(), each); }));
   if (jobs_.size() > 1) terms_.connection = parts.ids.Next() | kNoClientBit;
   for (const Job& each : jobs_) terms_.deadline_ms = std::max(terms_.deadline_ms, each.deadline_ms);
 }
 
 void TransactionRun::Start(const Turn& turn) {
+  CHECK(phase_ == Phase::kIdle);
   // The events `new` and `expired` depend on what a key held.
   if ((parts_.channels.wanted_events() & (EventBit('n') | EventBit('x'))) == 0)
     reads_.MarkBlindKeys(jobs_, parts_.settings.rules);
@@ -86,7 +91,15 @@ void TransactionRun::Start(const Turn& turn) {
   Read(turn);
 }
 
+void TransactionRun::Enter(Phase phase, std::initializer_list<Phase> from) {
+  CHECK(std::ranges::count(from, phase_) == 1);
+  phase_ = phase;
+}
+
 void TransactionRun::Ask(Part::Step step, std::vector<size_t> keys, Next next, const Turn& turn) {
+  CHECK((step == Part::Step::kPrepare) == (phase_ == Phase::kPreparing));
+  // A lock needs a decision to free it. A plain read waits, which could deadlock with locks held.
+  CHECK(step == Part::Step::kPrepare || decision_.is_open() == (step != Part::Step::kRead));
   if (keys.empty()) return (this->*next)({}, turn);
   PartSender::Plan plan{step, reads_.keys().all(), std::move(keys), decision_.key()};
   // A lock lasts until the deadline of the job that has taken it.
@@ -149,6 +162,8 @@ bool TransactionRun::IsLeased(size_t key, const Turn& turn) const {
 
 // A read waits for other transactions, which is safe only while this one has no lock.
 void TransactionRun::Read(const Turn& turn) {
+  Enter(Phase::kReading, {Phase::kIdle, Phase::kComputing});
+  CHECK(!jobs_.empty());
   const auto is_unread = [this](size_t key) { return reads_.is_unread(key); };
   if (decision_.is_open())
     return Ask(Part::Step::kTryLock, reads_.Where(is_unread), &TransactionRun::OnLocked, turn);
@@ -175,6 +190,7 @@ void TransactionRun::Read(const Turn& turn) {
 }
 
 void TransactionRun::OnRead(Votes&& votes, const Turn& turn) {
+  CHECK(phase_ == Phase::kReading);
   for (auto& [key, record] : votes.records)
     reads_.Set(key, std::move(record), votes.records.size() == 1);
   if (attempt_.to_lock.empty()) return Compute(turn);
@@ -183,6 +199,8 @@ void TransactionRun::OnRead(Votes&& votes, const Turn& turn) {
 }
 
 void TransactionRun::OnLocked(Votes&& votes, const Turn& turn) {
+  CHECK(phase_ == Phase::kReading);
+  CHECK(decision_.is_open());
   for (auto& [key, record] : votes.records) {
     reads_.Set(key, std::move(record));
     // Jobs have gathered, so the key is still in demand.
@@ -204,6 +222,8 @@ void TransactionRun::OnLocked(Votes&& votes, const Turn& turn) {
 }
 
 void TransactionRun::Compute(const Turn& turn) {
+  Enter(Phase::kComputing, {Phase::kReading, Phase::kValidating});
+  SLOW_CHECK(reads_.Where([this](size_t key) { return reads_.is_unread(key); }).empty());
   computed_ms_ = turn.time_ms;
   computation_ = std::make_shared<Computation>(parts_, jobs_, reads_.keys(), turn);
   if (computation_->needs_worker()) {
@@ -236,6 +256,7 @@ void TransactionRun::Compute(const Turn& turn) {
 }
 
 void TransactionRun::OnComputed(const Turn& turn) {
+  CHECK(phase_ == Phase::kComputing);
   const Job& first = jobs_.front();
   // Without locks a long command would lose to every other writer, or want other pages each time.
   const bool needs_locks =
@@ -269,6 +290,7 @@ bool TransactionRun::MayDiscover(const Job& job, const ScriptWants& wants) const
 }
 
 void TransactionRun::Discover(const Turn& turn) {
+  CHECK(computation_->is_void());
   std::vector<Job> staying;
   std::vector<std::pair<Job::Then, JobResult>> leaving;
   for (size_t i = 0; i < jobs_.size(); ++i) {
@@ -294,6 +316,8 @@ void TransactionRun::Discover(const Turn& turn) {
 
 // Each key was read by itself. The records are those of one moment if each is still the same later.
 void TransactionRun::Validate(const Turn& turn) {
+  Enter(Phase::kValidating, {Phase::kComputing});
+  CHECK(!computation_->writes());
   if (computation_->was_killed() || Sabotaged(parts_.settings.rules.look_twice))
     return Finish(turn);
   const auto is_in_doubt = [&](size_t key) {
@@ -304,6 +328,7 @@ void TransactionRun::Validate(const Turn& turn) {
 }
 
 void TransactionRun::OnValidated(Votes&& votes, const Turn& turn) {
+  CHECK(phase_ == Phase::kValidating);
   std::vector<size_t> changed;
   for (auto& [key, record] : votes.records) {
     if (record.versions == reads_.records()[key].versions) continue;  // markers do not count
@@ -317,6 +342,9 @@ void TransactionRun::OnValidated(Votes&& votes, const Turn& turn) {
 
 // One share needs no decision: its primary writes it for good.
 void TransactionRun::Prepare(const Turn& turn) {
+  Enter(Phase::kPreparing, {Phase::kComputing});
+  CHECK(!computation_->is_void());
+  CHECK(attempt_.prepared_keys == 0);
   const auto pops = [this](const Job& each) {
     const Commands::Command* const single = each.commands->single();
     return single != nullptr && IsDecidedPop(*single->row, parts_.settings.rules);
@@ -335,6 +363,8 @@ void TransactionRun::Prepare(const Turn& turn) {
 }
 
 void TransactionRun::OnPrepared(Votes&& votes, const Turn& turn) {
+  CHECK(phase_ == Phase::kPreparing);
+  attempt_.prepared_keys += votes.yes_keys;
   if (!decision_.is_open()) return Finish(turn);
   std::ranges::move(votes.prepared, std::back_inserter(attempt_.prepared));
   // Keys that are still leased are checked once more when the others have their shares.
@@ -349,14 +379,23 @@ void TransactionRun::OnPrepared(Votes&& votes, const Turn& turn) {
   const auto hear = [self = shared_from_this()](CommitRecord::Result result, const Turn& then) {
     self->OnDecided(result, then);
   };
+  // "Done" is written only when every key is prepared, or was only read and is still leased.
+  const Rules& rules = parts_.settings.rules;
+  CHECK(attempt_.prepared_keys + attempt_.leased.size() == reads_.size() ||
+        Excused(rules.prepare_all) || Excused(rules.check_reads));
+  Enter(Phase::kDeciding, {Phase::kPreparing});
   decision_.Commit(reads_.keys().record_keys(), terms_, hear, turn);
 }
 
 // --- decide
 
 void TransactionRun::OnDecided(CommitRecord::Result result, const Turn& turn) {
+  CHECK(phase_ == Phase::kDeciding);
+  // No verdict is told for a decision of unknown outcome.
+  CHECK(decision_.is_open() == (result != CommitRecord::Result::kUnknown));
   switch (result) {
     case CommitRecord::Result::kCommitted:
+      Enter(Phase::kCommitted, {Phase::kDeciding});
       TellVerdict(true, turn);
       return is_large() ? AwaitPrimaries(turn) : Finish(turn);
     case CommitRecord::Result::kAborted:
@@ -372,6 +411,7 @@ void TransactionRun::OnDecided(CommitRecord::Result result, const Turn& turn) {
 }
 
 void TransactionRun::TellVerdict(bool is_committed, const Turn& turn) {
+  CHECK(is_committed == (phase_ == Phase::kCommitted));
   if (const uint64_t tag = std::exchange(terms_.writer, writer_); tag != writer_) {
     const uint64_t keys =
         is_committed ? CountChangedKeys(reads_.keys(), computation_->changes()) : kPartsDropped;
@@ -386,6 +426,7 @@ void TransactionRun::TellVerdict(bool is_committed, const Turn& turn) {
 // and other commands might time out. So the client is answered after a DBSIZE, which reaches each
 // primary behind the verdict. The transaction is committed, whatever comes of that.
 void TransactionRun::AwaitPrimaries(const Turn& turn) {
+  CHECK(phase_ == Phase::kCommitted);
   const std::string_view args[] = {"dbsize"};
   const Request request{.row = parts_.commands.Find(args[0]),
                         .args = args,
@@ -397,6 +438,9 @@ void TransactionRun::AwaitPrimaries(const Turn& turn) {
 }
 
 void TransactionRun::Finish(const Turn& turn) {
+  // What has written is either committed, or was one share without a decision.
+  CHECK(phase_ == Phase::kValidating || !decision_.is_open());
+  Enter(Phase::kEnded, {Phase::kValidating, Phase::kPreparing, Phase::kCommitted});
   TellVerdict(false, turn);  // frees the locks of jobs that have written nothing
   const auto answer = [this, self = shared_from_this()](uint64_t after, const Turn& then) {
     for (size_t i = 0; i < jobs_.size(); ++i) {
@@ -411,6 +455,8 @@ void TransactionRun::Finish(const Turn& turn) {
 }
 
 void TransactionRun::Fail(const JobResult& result, const Turn& turn) {
+  Enter(Phase::kEnded,
+        {Phase::kIdle, Phase::kReading, Phase::kValidating, Phase::kPreparing, Phase::kDeciding});
   TellVerdict(false, turn);
   for (size_t i = 0; i < jobs_.size(); ++i) {
     if (result.outcome == Outcome::kUnknown)
@@ -468,6 +514,8 @@ bool TransactionRun::Dismiss(absl::FunctionRef<bool(const Job&)> leaves, const J
 }
 
 void TransactionRun::Restart(const Turn& turn) {
+  Enter(Phase::kIdle, {Phase::kIdle, Phase::kReading, Phase::kComputing, Phase::kValidating,
+                       Phase::kPreparing, Phase::kDeciding});
   TellVerdict(false, turn);
   if (jobs_.empty()) return;
   if (++restarts_ >= (jobs_.front().needs->is_slow ? Computation::kTriesMax : kRestartsMax))
@@ -490,6 +538,7 @@ void TransactionRun::Restart(const Turn& turn) {
 }
 
 void TransactionRun::ReadAt(uint64_t at_ms, const Turn& turn) {
+  CHECK(!decision_.is_open());
   if (turn.now_ms >= at_ms) return Read(turn);
   parts_.waits.UntilTick(
       [self = shared_from_this(), at_ms](const Turn& then) { self->ReadAt(at_ms, then); });

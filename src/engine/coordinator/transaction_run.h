@@ -21,6 +21,7 @@
 #ifndef KINDRED_COORDINATOR_TRANSACTION_RUN_H_
 #define KINDRED_COORDINATOR_TRANSACTION_RUN_H_
 
+#include <initializer_list>
 #include <memory>
 #include <vector>
 
@@ -40,8 +41,20 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
   void Start(const Turn& turn);
 
  private:
+  enum class Phase : uint8_t {
+    kIdle,  // before an attempt
+    kReading,
+    kComputing,
+    kValidating,
+    kPreparing,
+    kDeciding,
+    kCommitted,
+    kEnded,
+  };
   using Next = void (TransactionRun::*)(Votes&& votes, const Turn& turn);
 
+  // Asserts that the run is in one of the phases `from`.
+  void Enter(Phase phase, std::initializer_list<Phase> from);
   // `next` follows only if all shares have voted yes.
   void Ask(Part::Step step, std::vector<size_t> keys, Next next, const Turn& turn);
   bool is_large() const;
@@ -87,6 +100,7 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
   const uint64_t writer_ = terms_.writer;  // of its jobs
   ReadSet reads_;
   CommitRecord decision_{parts_};
+  Phase phase_ = Phase::kIdle;
   uint32_t restarts_ = 0;
   uint32_t conflicts_ = 0;  // that have caused some of them
   uint32_t failed_validations_ = 0;
@@ -104,6 +118,7 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
     std::vector<ScriptWants::Key> found;
     std::vector<size_t> leased;  // keys that are only read, and have no share
     std::vector<SiteBarrier::Group> prepared;
+    size_t prepared_keys = 0;
   } attempt_;
 };
 

@@ -27,7 +27,7 @@ void KeyPrefetcher::Add(uint32_t vnode, std::string_view record_key) {
 void KeyPrefetcher::FetchRecords(absl::FunctionRef<void(uint32_t vnode)> also) {
   // A stripe that is locked is passed over: its holder may be reading a file. Between the steps
   // nothing may be taken or let go: that would wait for all memory that was asked for.
-  absl::InlinedVector<std::unique_lock<std::mutex>, kKeysMax> locks;
+  absl::InlinedVector<std::unique_lock<Stripe::Mutex>, kKeysMax> locks;
   size_t kept = 0;
   for (size_t i = 0; i < count_; ++i) {
     const auto kept_end = caches_.begin() + kept;

@@ -6,6 +6,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
+#include "base/check.h"
 #include "primary/conclusion.h"
 #include "store/keys.h"
 
@@ -35,6 +36,7 @@ void BaseRecords::MarkDoubtful() {
 }
 
 void BaseRecords::BeginAsking(const ReplicaSet& replicas, uint32_t need, Ask* ask) {
+  CHECK(need >= replicas.Majority());
   told_.clear();
   tallies_.clear();
   tallies_.reserve(size());
@@ -71,6 +73,8 @@ bool BaseRecords::OnTell(Peer from, Tell&& tell) {
 // Our own records, which were some of those that were told, may have changed since they were asked
 // for.
 void BaseRecords::MergeTold() {
+  CHECK(tallies_.size() == size());
+  CHECK(tallies_.front().IsQuorum());  // rule 2
   merged_.clear();
   for (size_t i = 0; i < size(); ++i) {
     const Record& own = entries_[i]->record;

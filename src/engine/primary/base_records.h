@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/check.h"
 #include "message/retry_messages.h"
 #include "quorum/read_tally.h"
 #include "replica/stripe.h"
@@ -33,10 +34,15 @@ class BaseRecords {
   BaseRecords(const Stripe& stripe, CachedRecords entries)
       : stripe_(stripe), entries_(std::move(entries)) {}
 
-  // REQUIRES: !AnyDiffers()
-  void Add(CachedRecord* entry) { entries_.push_back(entry); }
+  void Add(CachedRecord* entry) {
+    CHECK(!AnyDiffers());
+    entries_.push_back(entry);
+  }
 
-  void Reset(CachedRecords entries) { entries_ = std::move(entries); }  // likewise
+  void Reset(CachedRecords entries) {
+    CHECK(!AnyDiffers());
+    entries_ = std::move(entries);
+  }
   const CachedRecords& entries() const { return entries_; }
   size_t size() const { return entries_.size(); }
   const Record& operator[](size_t i) const {

@@ -1,5 +1,6 @@
 #include "primary/frame_sender.h"
 
+#include "base/check.h"
 #include "message/frame_entries.h"
 #include "primary/round.h"
 
@@ -73,6 +74,8 @@ Changes::Place FrameSender::Enter(const std::shared_ptr<SentFrame>& frame,
 }
 
 Changes::Place FrameSender::Add(const Write& write, const Turn& turn) {
+  SLOW_CHECK(parts_.stripes.OfVnode(write.vnode).mutex().IsHeld());
+  CHECK(write.patches.empty() || write.patches.size() == write.message.items.size());
   const bool may_share = write.replicas.Majority() > 1 &&
                          write.replicas.epoch() == turn.view->dealt_epoch() &&
                          !Sabotaged(parts_.settings.rules.whole_groups);
@@ -130,6 +133,12 @@ void FrameSender::Begin(const std::shared_ptr<SentFrame>& frame, const Turn& tur
   frame->id = std::exchange(next_id_, EntryId(next_id_, frame->writes.size()));
   frame->lane = parts_.stripes.LaneOfVnode(frame->writes.front().vnode);
   frame->sent_ms = turn.now_ms;
+  // Rule 5: a frame leaves once, on the lane of all of its writes, and has them in their order.
+  CHECK(!frame->is_sent.load(std::memory_order_relaxed));
+  SLOW_CHECK(std::ranges::all_of(frame->writes, [&](const auto& write) {
+    return parts_.stripes.LaneOfVnode(write.vnode) == frame->lane;
+  }));
+  SLOW_CHECK(std::ranges::is_sorted(frame->keys, {}, &SentFrame::Key::time));
   parts_.changes.BeginFrame(frame);
   for (WriteQuorum& quorum : frame->quorums) {
     // Afterwards, so that a lease that is given now leaves the vnodes out, or is seen here.
@@ -148,6 +157,8 @@ void FrameSender::Flush(const Turn& turn) {
 }
 
 void FrameSender::Send(OpenFrame& frame, const Turn& turn) {
+  CHECK(frame.ends.size() == frame.sent->writes.size());
+  CHECK(frame.ends.size() <= kFrameEntriesMax);
   const auto& keys = frame.sent->keys;
   parts_.stripes.history().AddAll(frame.history, keys.front().time, keys.back().time, turn.now_ms);
   Begin(frame.sent, turn);

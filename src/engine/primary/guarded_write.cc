@@ -5,12 +5,17 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/excused.h"
 #include "primary/held_grants.h"
 #include "store/keys.h"
 
 namespace kindred {
 
 namespace {
+
+bool IsLaterThanItsBase(const Guarded::Item& item) {
+  return std::ranges::all_of(item.base, [&](const Dot& dot) { return dot.time < item.dot.time; });
+}
 
 // Only the last message for a link grows, so a verdict overtakes nothing.
 VerdictFrame& VerdictFrameFor(Peer peer, uint32_t lane, Outbox* out) {
@@ -28,11 +33,23 @@ VerdictFrame& VerdictFrameFor(Peer peer, uint32_t lane, Outbox* out) {
 
 void GuardedWrite::Send(Guarded& message, std::span<const Change> patches,
                         const ReplicaSet& replicas, uint32_t slot, const Turn& turn) {
-  CHECK(!entries_.empty() && entries_.size() == message.items.size());
+  const Rules& rules = deps_.node.settings.rules;
+  CHECK(keys_.empty());
+  CHECK(!entries_.empty());
+  CHECK(entries_.size() == message.items.size());
+  // Rule 1: the dots, which ascend, are granted to this node, and later than all that they replace.
+  SLOW_CHECK(
+      std::ranges::is_sorted(message.items, {}, [](const auto& item) { return item.dot.time; }));
+  CHECK(replicas.size() == 1 || message.items.back().dot.time < deps_.grants.UntilOf(vnode_) ||
+        Excused(rules.grants));
+  SLOW_CHECK(std::ranges::all_of(message.items, IsLaterThanItsBase));
   since_ = deps_.grants.SinceOf(vnode_);
   is_kept_aside_ = message.IsKeptAside();
   keys_.resize(entries_.size());
   for (size_t i = 0; i < entries_.size(); ++i) {
+    CHECK(message.items[i].dot.actor == deps_.node.clock.actor());
+    CHECK(entries_[i]->pins > 0);
+    SLOW_CHECK(message.items[i].key == entries_[i]->key());
     keys_[i].dot = message.items[i].dot;
     keys_[i].generation = std::exchange(entries_[i]->generation, 0);
     keys_[i].base = message.items[i].base;
@@ -45,6 +62,16 @@ void GuardedWrite::Send(Guarded& message, std::span<const Change> patches,
       {message, patches, replicas, vnode_, slot, this, entries_.front(), is_in_step}, turn);
   tally_ = WriteTally(place_.frame->writes[place_.index].quorum);
   LogOwn(message, patches);
+  SLOW_CHECK(!IsShown() || Excused(rules.own_copy_last));  // rule 4
+}
+
+bool GuardedWrite::IsShown() const {
+  return entries_.front()->record.context.Covers(keys_.front().dot);
+}
+
+// What this node tells the others of it.
+bool GuardedWrite::MayBeCopied() const {
+  return deps_.node.clock.IsDecided(keys_.front().dot, deps_.stripe.store().durable());
 }
 
 void GuardedWrite::LogOwn(Guarded& message, std::span<const Change> patches) {
@@ -116,6 +143,9 @@ GuardedWrite::Outcome GuardedWrite::Evaluate(const Turn& turn) {
     turn.out->syncs.push_back({message_->id, sequence_});
   if (own_would_do && !waits_for_sync) tally_.AddOwn();
   if (is_part && tally_.Decided()) {
+    // A prepared share outlasts a crash of any node that has counted for it.
+    CHECK(tally_.OthersSuffice(replicas().Majority()) ||
+          sequence_ <= deps_.stripe.store().durable());
     // From now on this node tells of its own copy like the others.
     deps_.stripe.RestoreGroup(message_);
     kept_ = true;
@@ -132,6 +162,8 @@ GuardedWrite::Outcome GuardedWrite::Evaluate(const Turn& turn) {
 // Too few have taken it, and a flush has ended it since: it can not have been decided, nor has
 // another primary met it if there was none. REQUIRES: all have answered.
 bool GuardedWrite::IsOverByFlush(const Turn& turn) const {
+  CHECK(tally_.AllAnswered());
+  CHECK(!tally_.Decided());
   bool flushed = false;
   for (size_t i = 0; i < keys_.size(); ++i)
     flushed = flushed || keys_[i].dot.time <= deps_.stripe.flushed(DbOf(entries_[i]->key()));
@@ -156,6 +188,12 @@ bool GuardedWrite::IsOwnCurrent() const {
 }
 
 void GuardedWrite::Settle(const Turn& turn) {
+  CHECK(!decided_);
+  // Rule 4: it shows only with a majority, to which a withdrawn own copy does not count.
+  CHECK(tally_.Decided());
+  CHECK(!withdrawn_ || !tally_.own());
+  CHECK(is_sent());            // rule 5: or the key's next write could overtake it
+  SLOW_CHECK(!MayBeCopied());  // rule 6
   decided_ = true;
   deps_.node.changes.EndWrite(place_, true);
   if (is_kept_aside_) {
@@ -197,7 +235,8 @@ void GuardedWrite::TellReplicas(const std::vector<Dot>& concluded, const Turn& t
 // they need not count as undecided. A replica that misses this tells of the share, which is
 // concluded then.
 void GuardedWrite::Conclude(bool done, const Turn& turn) {
-  CHECK(kept_ && !decided_);
+  CHECK(kept_);
+  CHECK(!decided_);
   if (done) return Settle(turn);
   deps_.node.changes.EndWrite(place_, true);
   deps_.stripe.DropGroup(*message_);
@@ -226,11 +265,14 @@ void GuardedWrite::Withdraw() {
 // would cover its dots, and so has to be computed from it.
 uint64_t GuardedWrite::Abandon(bool taken) {
   CHECK(!decided_);
+  CHECK(is_sent());  // rule 5
+  CHECK(taken || !kept_);
   Doubt();
   for (size_t i = 0; i < entries_.size(); ++i) {
     entries_[i]->fresh_since = 0;
     deps_.node.clock.Settle(keys_[i].dot.time, false, 0);
   }
+  SLOW_CHECK(!MayBeCopied());  // rule 6
   deps_.node.changes.EndWrite(place_, false);
   if (!is_kept_aside_) {
     deps_.stripe.Revert(*entries_.front());

@@ -15,6 +15,7 @@
 #include <memory>
 #include <vector>
 
+#include "base/check.h"
 #include "message/record_messages.h"
 #include "primary/frame_sender.h"
 #include "primary/primary_parts.h"
@@ -70,7 +71,10 @@ class GuardedWrite {
   void Conclude(bool done, const Turn& turn);
   bool kept() const { return kept_; }
   bool is_kept_aside() const { return is_kept_aside_; }
-  const Guarded& message() const { return *message_; }  // REQUIRES: is_kept_aside()
+  const Guarded& message() const {
+    CHECK(is_kept_aside_);
+    return *message_;
+  }
 
   // The vnode is about to be granted to another: the own copy is taken back for good. What is kept
   // stays: that it is may have been told.
@@ -96,6 +100,8 @@ class GuardedWrite {
   };
 
   void LogOwn(Guarded& message, std::span<const Change> patches);
+  bool IsShown() const;
+  bool MayBeCopied() const;
   bool OwnMayTake() const;
   bool IsOverByFlush(const Turn& turn) const;
   void Doubt();

@@ -132,6 +132,7 @@ bool HeldGrants::Want(uint32_t vnode, uint64_t work, const Turn& turn) {
 }
 
 void HeldGrants::WantForReads(uint32_t vnode, const Turn& turn) {
+  SLOW_CHECK(stripe_.mutex().IsHeld());
   if (Sabotaged(parts_.settings.rules.grants) || !IsPrimary(vnode, turn)) return;
   Held& held = Of(vnode);
   const bool lately = turn.now_ms < held.asked_ms + parts_.settings.grant_tenure_ms;
@@ -234,6 +235,7 @@ PeerList HeldGrants::AwaitedFor(uint32_t vnode, const Turn& turn) const {
 // its grant is logged before any write under it, so that what is durable is always a beginning of
 // that order.
 void HeldGrants::Ask(const std::vector<uint32_t>& vnodes, const Turn& turn) {
+  SLOW_CHECK(stripe_.mutex().IsHeld());
   DotClock& clock = parts_.clock;
   const uint64_t round = RoundOf(index_, ++last_round_);
   due_ms_ = 0;
@@ -299,6 +301,7 @@ void HeldGrants::OnPrepared(Peer from, const Prepared& prepared, const Turn& tur
 
 void HeldGrants::OnAnswered(uint32_t vnode, const Turn& turn) {
   Held& held = Of(vnode);
+  CHECK(held.round != 0);
   // In the order in which they granted it: the one that makes a majority says since when one is
   // ours.
   std::ranges::sort(held.granted_by);

@@ -27,6 +27,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "absl/container/inlined_vector.h"
 #include "base/check.h"
+#include "base/excused.h"
 #include "base/rule.h"
 
 namespace kindred {
@@ -107,15 +108,21 @@ class KeyQueues {
     const auto found = queues_.find(key);
     return found == queues_.end() || (found->second->holder == 0 && found->second->waiting.empty());
   }
-  // For who has other keys already. REQUIRES: IsFree(key)
-  void Take(Key key) { Of(key).holder = ++last_holder_; }
+  // For who has other keys already.
+  void Take(Key key) {
+    CHECK(IsFree(key));
+    Of(key).holder = ++last_holder_;
+  }
   // For a write in a frame, which has no item: the key gets a queue only if another comes to wait.
-  // REQUIRES: it is not pinned
   void Claim(Key key) {
+    CHECK(!key->is_claimed);
+    SLOW_CHECK(!queues_.contains(key));
     key->is_claimed = true;
     ++key->pins;
   }
   void Unclaim(Key key) {
+    CHECK(key->is_claimed);
+    CHECK(key->pins > 0);
     key->is_claimed = false;
     if (--key->pins != 0) Release({&key, 1});
   }
@@ -236,6 +243,8 @@ class KeyQueues {
   void Give(const ItemPtr& item, uint64_t holder) {
     for (Key key : KeysOf(item)) {
       Queue& queue = Of(key);
+      CHECK(queue.holder == 0 || queue.holder == holder);
+      CHECK(queue.waiting.front() == item || Excused(keeps_order_));
       queue.waiting.erase(std::ranges::find(queue.waiting, item));
       queue.holder = holder;
     }

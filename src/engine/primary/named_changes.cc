@@ -63,6 +63,7 @@ HistoryEntry::Link LinkOf(const Guarded::Item& item, const BaseRecords& base, si
 bool NameChanges(const PrimaryParts& parts, const BaseRecords& base, std::vector<Change> changes,
                  absl::FunctionRef<bool(size_t key)> may_mark, bool alone, uint64_t until,
                  uint64_t now_ms, NamedChanges* named) {
+  SLOW_CHECK(!Stripe::Mutex::IsNoneHeld());
   DotClock& clock = parts.clock;
   auto& [message, entries, patches, history] = *named;
   // Who lacks something is sent the whole.

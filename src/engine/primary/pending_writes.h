@@ -9,6 +9,7 @@
 #include <optional>
 #include <vector>
 
+#include "base/check.h"
 #include "base/prefetch.h"
 #include "primary/guarded_write.h"
 #include "request/operation.h"
@@ -42,6 +43,7 @@ class PendingWrites {
     return write;
   }
   void Remove(PendingWrite& write) {
+    SLOW_CHECK(At(write.slot) == &write);
     write.Detach();
     tags_[write.slot] = 0;
     slots_[free_.emplace_back(write.slot)].reset();

@@ -1,5 +1,6 @@
 #include "primary/primaries.h"
 
+#include "base/check.h"
 #include "primary/round.h"
 
 namespace kindred {
@@ -14,6 +15,7 @@ Primaries::Primaries(const PrimaryParts& parts) : parts_(parts) {
 
 // The writes of a stripe mostly follow each other, as they were made under one hold of its lock.
 void Primaries::OnAck(Peer from, const AckFrame& ack, const Turn& turn) {
+  SLOW_CHECK(Stripe::Mutex::IsNoneHeld());
   const Changes::Place first = parts_.changes.Find(ack.id);
   if (first.frame == nullptr || (ack.id & kFrameBit) == 0) return;
   const SentFrame& frame = *first.frame;
@@ -42,6 +44,7 @@ void Primaries::OnAck(Peer from, const AckFrame& ack, const Turn& turn) {
 }
 
 void Primaries::OnNack(Peer from, const Nack& nack, const Turn& turn) {
+  SLOW_CHECK(Stripe::Mutex::IsNoneHeld());
   const Changes::Place place = parts_.changes.Find(nack.id);
   if (place.frame == nullptr) return;
   const uint32_t vnode = place.frame->writes[place.index].vnode;

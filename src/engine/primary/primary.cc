@@ -78,6 +78,9 @@ Primary::Primary(Stripe& stripe, const PrimaryParts& parts, std::span<FrameSende
 Primary::~Primary() = default;
 
 void Primary::Run(const Job& job, uint64_t id, CachedRecords entries, const Turn& turn) {
+  SLOW_CHECK(stripe_.mutex().IsHeld());
+  CHECK(entries.size() == job.commands->keys.size());
+  CHECK(parts_.stripes.IndexOf(job.commands->vnode) == index_);
   const Commands& commands = *job.commands;
   const OperationPtr operation = NewOperation(job, id, turn);
   operation->entries = std::move(entries);
@@ -96,6 +99,7 @@ void Primary::Run(const Job& job, uint64_t id, CachedRecords entries, const Turn
 
 bool Primary::TryAlone(CachedRecord& entry, const CommandRow& row, Args args, const Call& call,
                        const Turn& turn, ReplyWriter& reply, uint64_t* after) {
+  SLOW_CHECK(stripe_.mutex().IsHeld());
   const bool disk_takes_all = !parts_.disk.failed() && !parts_.disk.full();
   const ClusterView& view = *turn.view;
   const bool may_write =
@@ -125,12 +129,14 @@ Record Primary::NextAlone(DotClock& clock, const Record& record, Change change, 
 }
 
 void Primary::Drain(const Turn& turn) {
+  SLOW_CHECK(stripe_.mutex().IsHeld());
   // The next tick finds what waits. Who has left does nothing of it any more.
   if (turn.view->paused() && !parts_.cluster.is_replaced()) return;
   while (const OperationPtr next = queues_.Next()) Begin(next, turn);
 }
 
 void Primary::Begin(const OperationPtr& first, const Turn& turn) {
+  CHECK(!first->answered);
   auto& slot = works_[++last_work_];
   slot = std::make_unique<Work>(stripe_, first->entries);
   Work& work = *slot;
@@ -157,6 +163,7 @@ void Primary::TakeReplicas(Work& work, const Turn& turn) {
 }
 
 void Primary::Start(Work& work, const Turn& turn) {
+  CHECK(!work.batch.empty());
   if (work.batch.front()->is_local) return StartLocal(work, turn);
   TakeReplicas(work, turn);
   if (!work.batch.front()->is_guarded) return StartUnguarded(work, turn);
@@ -207,17 +214,22 @@ bool Primary::WaitsForGrant(uint64_t work) const {
 
 void Primary::OnGrantEnded(uint64_t number, bool granted, const Turn& turn) {
   Work& work = *works_.at(number);
+  CHECK(work.state == State::kGrant);
   const bool has_moved = !work.replicas.IsSameAs(turn.view->ReplicasOf(work.vnode));
   if (!granted && has_moved) return NeedGrant(work, turn);
   granted ? NeedBase(work, turn) : EndWithoutQuorum(work, Outcome::kRefused, turn);
 }
 
 void Primary::OnPrepared(Peer from, const Prepared& prepared, const Turn& turn) {
+  SLOW_CHECK(stripe_.mutex().IsHeld());
   grants_.OnPrepared(from, prepared, turn);
   Drain(turn);
 }
 
 void Primary::End(Work& work) {
+  SLOW_CHECK(std::ranges::none_of(work.base.entries(),
+                                  [this](CachedRecord* entry) { return queues_.IsFree(entry); }));
+  CHECK(work.write == nullptr || work.write->work == &work);
   EndRound(work);
   if (work.write != nullptr) writes_.Remove(*work.write);
   queues_.Release(work.base.entries());
@@ -233,6 +245,7 @@ void Primary::EndWithoutQuorum(Work& work, Outcome outcome, const Turn& turn) {
 }
 
 void Primary::OnTick(const Turn& turn) {
+  SLOW_CHECK(stripe_.mutex().IsHeld());
   grants_.OnTick(turn);
   fetcher_.OnTick(turn);
   const bool looks = turn.now_ms >= look_at_ms_ || parts_.cluster.is_replaced();
@@ -328,6 +341,7 @@ void Primary::Tick(Work& work, const Turn& turn) {
 
 // What only waits, or is kept until its decision is known, may take longer than anybody pauses.
 bool Primary::IsAtRest() {
+  SLOW_CHECK(stripe_.mutex().IsHeld());
   bool has_commands = false;
   writes_.ForEach([&](const PendingWrite& write) {
     has_commands = has_commands || (write.work == nullptr && !write.kept());
@@ -342,6 +356,7 @@ bool Primary::IsAtRest() {
 }
 
 std::vector<std::string> Primary::KeysInWork() {
+  SLOW_CHECK(stripe_.mutex().IsHeld());
   std::vector<std::string> keys;
   writes_.ForEach([&](const PendingWrite& write) {
     if (write.work != nullptr) return;
@@ -354,6 +369,7 @@ std::vector<std::string> Primary::KeysInWork() {
 }
 
 void Primary::OnLinkUp() {
+  SLOW_CHECK(stripe_.mutex().IsHeld());
   grants_.OnLinkUp();
   fetcher_.OnLinkUp();
   for (auto& [number, work] : works_) work->round_ms = 0;
@@ -361,6 +377,7 @@ void Primary::OnLinkUp() {
 }
 
 void Primary::OnGranted(uint32_t vnode, uint64_t actor, const Turn& turn) {
+  SLOW_CHECK(stripe_.mutex().IsHeld());
   if (actor != parts_.clock.actor()) grants_.GiveUp(vnode, turn);
 }
 
@@ -375,7 +392,8 @@ void Primary::BeginRound(Work& work, State state, const Turn& turn) {
   work.round = RoundOf(index_, ++last_round_);
   work.round_ms = turn.now_ms;
   work.lacks_group = false;
-  rounds_[work.round] = &work;
+  const bool is_new = rounds_.emplace(work.round, &work).second;
+  CHECK(is_new);
   if (state == State::kWrite || state == State::kUnguarded) TimeSent(work, turn);
   if (state == State::kBase || state == State::kCheck) {
     LookAt(turn.now_ms + AskAgainMs(work.asked_again, *turn.view));

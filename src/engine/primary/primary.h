@@ -24,6 +24,8 @@
 //   6. Decided. Only what a majority has durably is copied by others. A read that meets anything
 //      else has the primary confirm the key (state/dot_clock.h, key_reader.h).
 //
+// The assertions of these rules are marked with their numbers.
+//
 // An unguarded write is put beside what its context has not seen, and travels as the whole record,
 // to be merged. After a guarded write of unknown outcome the key is first written anew, as the next
 // name of this actor would cover that write, which others may have, with what it had replaced
@@ -239,6 +241,7 @@ class Primary final : private HeldGrants::Owner {
   void EndCommand(PendingWrite& write, const Turn& turn);
 
   // --- what it may compute from (primary_base.cc)
+  bool IsFresh(const BaseRecords& base, uint32_t vnode) const;
   void NeedBase(Work& work, const Turn& turn);
   void DoubtBase(Work& work);
   void AskOthers(Work& work, State state, const Turn& turn);

@@ -3,17 +3,22 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "primary/conclusion.h"
 #include "primary/primary.h"
 
 namespace kindred {
 
+bool Primary::IsFresh(const BaseRecords& base, uint32_t vnode) const {
+  const uint64_t since = grants_.SinceOf(vnode);
+  return since != 0 && (grants_.IsFresh(vnode) || base.AreFresh(since));
+}
+
 // The first touch of a key under an unbroken grant reads a quorum; from then on our own record is
 // known to be fresh.
 void Primary::NeedBase(Work& work, const Turn& turn) {
   const bool alone = work.replicas.size() == 1;
-  const uint64_t since = grants_.SinceOf(work.vnode);
-  const bool fresh = since != 0 && (work.base.AreFresh(since) || grants_.IsFresh(work.vnode));
+  const bool fresh = IsFresh(work.base, work.vnode);
   work.base.ForgetOthers();
   work.has_asked = alone;
   if (AwaitsConclusion(work, turn)) return;
@@ -30,6 +35,7 @@ void Primary::DoubtBase(Work& work) {
 // reached are asked first, because the one that differs may be the one that the majority leaves
 // out.
 void Primary::AskOthers(Work& work, State state, const Turn& turn) {
+  CHECK(state == State::kBase || state == State::kCheck);
   BeginRound(work, state, turn);
   const PeerList reachable = turn.view->ReachableOf(work.replicas);
   const bool confirms = std::any_of(work.batch.begin(), work.batch.end(),
@@ -50,6 +56,7 @@ void Primary::AskOthers(Work& work, State state, const Turn& turn) {
 }
 
 void Primary::OnTell(Peer from, Tell tell, const Turn& turn) {
+  SLOW_CHECK(stripe_.mutex().IsHeld());
   Work* work = WorkOf(tell.id, State::kBase);
   if (work == nullptr) work = WorkOf(tell.id, State::kCheck);
   if (work == nullptr) return;
@@ -115,6 +122,7 @@ void Primary::ConcludeTold(const std::vector<Guarded>& told, Peer from, const Tu
 }
 
 void Primary::OnGroupTell(GroupTell tell, const Turn& turn) {
+  SLOW_CHECK(stripe_.mutex().IsHeld());
   if (UndecidedGroup group = fetcher_.OnTell(std::move(tell), turn))
     turn.out->conclusions.push_back({{std::move(group)}});
   std::vector<uint64_t> lacking;
@@ -130,6 +138,7 @@ void Primary::OnGroupTell(GroupTell tell, const Turn& turn) {
 // Each work that has met a group has asked for its conclusion. One will do: the time of the others
 // is over. Whoever still meets the group asks again.
 void Primary::OnConcluded(const Work& work) {
+  CHECK(work.write->decided());
   const auto is_concluded = [&](const UndecidedGroup& group) {
     return IsConcluded(*group, work.write->message().concluded);
   };
@@ -143,6 +152,7 @@ void Primary::OnConcluded(const Work& work) {
 
 // A work that waits has keys that only Conclude takes from it.
 bool Primary::IsConcluding(const std::vector<UndecidedGroup>& groups) const {
+  SLOW_CHECK(stripe_.mutex().IsHeld());
   const auto has_them = [&](const std::weak_ptr<const Operation>& each) {
     const auto other = each.lock();
     return other != nullptr && !other->answered && HasGroups(other->concludes, groups);
@@ -156,6 +166,8 @@ bool Primary::IsConcluding(const std::vector<UndecidedGroup>& groups) const {
 // What waits for a conclusion goes back to the front of its queues, and the conclusion before it.
 // So does what has yet to meet a large group: each such work would queue another conclusion.
 void Primary::Conclude(const OperationPtr& operation, const Turn& turn) {
+  SLOW_CHECK(stripe_.mutex().IsHeld());
+  CHECK(!operation->concludes.empty());
   grants_.Doubt(operation->job.commands->vnode);
   std::erase_if(conclusions_, [](const auto& each) { return each.expired(); });
   conclusions_.push_back(operation);

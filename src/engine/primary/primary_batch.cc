@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/check.h"
+#include "base/excused.h"
 #include "primary/batch_run.h"
 #include "primary/long_work.h"
 #include "primary/primary.h"
@@ -38,6 +40,7 @@ bool TellsExpiry(const Operations& batch) {
 
 // New operations do not join a batch that has returned: they might make it void again and again.
 void Primary::Gather(Work& work, const Turn& turn) {
+  CHECK(work.batch.size() == 1);
   const OperationPtr first = work.batch.front();
   if (!MayShareRound(*first)) return;
   size_t scripts = first->job.commands->HasScripts() ? 1 : 0, bytes = 0;
@@ -66,6 +69,10 @@ void Primary::Gather(Work& work, const Turn& turn) {
 }
 
 void Primary::Compute(Work& work, bool validated, const Turn& turn) {
+  // Rule 2: the base is a majority's, as asked just now or under the same unbroken grant.
+  CHECK(work.has_asked || IsFresh(work.base, work.vnode) ||
+        Excused(parts_.settings.rules.quorum_base));
+  CHECK(work.has_asked || !validated);
   if (work.batch.front()->is_guarded) work.confirming = false;
   if (work.confirming) {
     const bool unknown = unknown_.contains(work.key());
@@ -175,11 +182,13 @@ void Primary::EndUnchanged(Work& work, bool validated, bool has_retry, const Tur
   }
   if (!holds || parts_.decisions.Find(first.job.commands->decision).has_value()) return End(work);
   EndRound(work);
+  CHECK(work.answered());
   work.state = State::kHeld;
   LookAt(turn.now_ms);
 }
 
 void Primary::OnFound(uint64_t number, const CachedRecords& entries, const Turn& turn) {
+  SLOW_CHECK(stripe_.mutex().IsHeld());
   const auto found = works_.find(number);
   if (found == works_.end()) return;
   Work& work = *found->second;

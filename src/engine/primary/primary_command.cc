@@ -1,4 +1,5 @@
 // How a primary writes a command of a frame that has nothing to wait for.
+#include "base/check.h"
 #include "causal/collection_head.h"
 #include "history/history_entry.h"
 #include "primary/named_changes.h"
@@ -90,6 +91,8 @@ std::optional<Change> Primary::RunAtOnce(const Request& request, const Record& r
 
 bool Primary::TryWrite(const Request& request, const Origin& origin, CachedRecord& entry,
                        uint32_t vnode, absl::FunctionRef<bool()> is_leased, const Turn& turn) {
+  SLOW_CHECK(stripe_.mutex().IsHeld());
+  CHECK(!origin.attempt.is_retry);
   const BaseRecords base(stripe_, {{&entry}});
   if (!MayWriteAtOnce(request, origin, base, vnode, turn)) return false;
   const ReplicaSet& replicas = turn.view->ReplicasOf(vnode);
@@ -119,6 +122,7 @@ bool Primary::TryWrite(const Request& request, const Origin& origin, CachedRecor
                {{origin.attempt.request, Outcome::kDone, command.reply}}}
       .AppendTo(&message.history);
 
+  SLOW_CHECK(IsFresh(base, vnode));  // rule 2
   queues_.Claim(&entry);
   PendingWrite& write = writes_.Add(write_deps_, vnode, base.entries());
   write.command = std::move(command);
@@ -130,6 +134,7 @@ bool Primary::TryWrite(const Request& request, const Origin& origin, CachedRecor
 }
 
 void Primary::EvaluateCommand(PendingWrite& write, const Turn& turn) {
+  CHECK(write.work == nullptr);
   switch (write.Evaluate(turn)) {
     case GuardedWrite::Outcome::kKept:
       TimeReplicated(write.sent_us, turn);
@@ -155,6 +160,7 @@ void Primary::EvaluateCommand(PendingWrite& write, const Turn& turn) {
 }
 
 void Primary::TickCommand(PendingWrite& write, const Turn& turn) {
+  CHECK(write.work == nullptr);
   if (!write.is_sent()) return LookAt(turn.now_ms);
   const uint32_t slot = write.slot;
   EvaluateCommand(write, turn);
@@ -177,6 +183,7 @@ void Primary::TickCommand(PendingWrite& write, const Turn& turn) {
 }
 
 void Primary::EndCommand(PendingWrite& write, const Turn& turn) {
+  CHECK(write.work == nullptr);
   if (!write.command.answered)
     replier_.AnswerNoQuorum(write.command, Outcome::kUnknown, write.tally().total(), turn);
   for (CachedRecord* entry : write.entries()) queues_.Unclaim(entry);

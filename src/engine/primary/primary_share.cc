@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/check.h"
 #include "base/hash.h"
 #include "primary/named_changes.h"
 #include "primary/primary.h"
@@ -55,6 +56,9 @@ bool IsLockOf(const PrimaryWork& work, const std::string& decision) {
 
 bool Primary::TryPrepare(const Job& part, const Share& share, uint64_t request,
                          const CachedRecords& entries, uint32_t vnode, const Turn& turn) {
+  SLOW_CHECK(stripe_.mutex().IsHeld());
+  CHECK(!part.commands->decision.empty());
+  CHECK(entries.size() == share.keys.size());
   const BaseRecords base(stripe_, entries);
   const auto is_free = [this](const CachedRecord* entry) { return IsFree(*entry, 1); };
   if (!std::ranges::all_of(entries, is_free) || part.deadline_ms <= turn.now_ms ||
@@ -81,6 +85,7 @@ bool Primary::TryPrepare(const Job& part, const Share& share, uint64_t request,
     return false;
   if (KeyEvents* events = parts_.events.ListenTo(&vote.events)) NoteChangedKeys(share, events);
 
+  SLOW_CHECK(IsFresh(base, vnode));  // rule 2
   for (CachedRecord* entry : named.entries) queues_.Claim(entry);
   PendingWrite& write = writes_.Add(write_deps_, vnode, std::move(named.entries));
   write.command = std::move(vote);
@@ -95,6 +100,7 @@ bool Primary::TryPrepare(const Job& part, const Share& share, uint64_t request,
 }
 
 void Primary::QueueShare(const OperationPtr& share, const Turn& turn) {
+  CHECK(!share->job.commands->decision.empty());
   const Commands& commands = *share->job.commands;
   const CachedRecords others = Unlock(*share);
   const bool had_locks = others.size() < share->entries.size();
@@ -163,6 +169,8 @@ bool Primary::GivesWay(const Commands& share, const CachedRecords& entries,
 
 // The keys are its own until then.
 void Primary::AwaitVerdict(PendingWrite& share, const Turn& turn) {
+  CHECK(share.kept());
+  CHECK(!share.decided());
   const std::string& decision = share.message().decision;
   if (share.doubt_ms == 0) {
     writes_.Tag(share, Hash64(decision));
@@ -176,12 +184,14 @@ void Primary::AwaitVerdict(PendingWrite& share, const Turn& turn) {
 }
 
 void Primary::ListPrepared(std::set<std::string>* decisions) {
+  SLOW_CHECK(stripe_.mutex().IsHeld());
   writes_.ForEach([decisions](const PendingWrite& share) {
     if (share.kept()) decisions->insert(share.message().decision);
   });
 }
 
 bool Primary::OnVerdict(const Verdict& verdict, size_t* keys_left, const Turn& turn) {
+  SLOW_CHECK(stripe_.mutex().IsHeld());
   if (idle()) return true;
   std::vector<Work*> locks;
   for (const auto& [number, work] : works_) {
@@ -209,6 +219,7 @@ bool Primary::OnVerdict(const Verdict& verdict, size_t* keys_left, const Turn& t
 // The replicas of these keys respond, so the commands would get more and more time
 // (routing/request_timeouts.h). Where they do not, a share makes way for unguarded writes.
 void Primary::OnInDoubt(const std::string& decision, const Turn& turn) {
+  SLOW_CHECK(stripe_.mutex().IsHeld());
   const auto refuse = [&](const auto& operations) {
     for (const OperationPtr& each : operations) {
       if (!each->answered) replier_.Refuse(*each, {FailureReason::kInDoubt}, turn);

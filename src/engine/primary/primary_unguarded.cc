@@ -1,6 +1,7 @@
 // When a primary writes unguarded (primary/unguarded_write.h), and what has to come before.
 #include <memory>
 
+#include "base/check.h"
 #include "primary/primary.h"
 
 namespace kindred {
@@ -65,6 +66,7 @@ void Primary::WriteUnguarded(Work& work, bool spread, const Turn& turn) {
 }
 
 void Primary::OnUnguardedAnswer(Peer from, uint64_t round, bool is_taken, const Turn& turn) {
+  SLOW_CHECK(stripe_.mutex().IsHeld());
   const Changes::Place place = parts_.changes.Find(round);
   if (is_taken) {
     parts_.changes.OnAck(from, place, {&AckFrame::kTaken, 1});

@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "base/check.h"
 #include "primary/named_changes.h"
 #include "primary/primary.h"
 #include "store/keys.h"
@@ -20,6 +21,7 @@ bool IsCurrent(const PendingWrite& write) {
 }  // namespace
 
 void Primary::Write(Work& work, std::vector<Change> changes, const Turn& turn) {
+  CHECK(changes.empty() || changes.size() == work.base.size());
   // Replicas that have come to the next epoch would ignore it, and its outcome would be unknown.
   // Whoever has replaced the view and then found this primary at rest is seen here, under the lock.
   if (turn.view->paused() || turn.view->version() != parts_.cluster.view_version()) {
@@ -68,6 +70,7 @@ void Primary::Write(Work& work, std::vector<Change> changes, const Turn& turn) {
 }
 
 void Primary::Evaluate(Work& work, const Turn& turn) {
+  CHECK(work.state == State::kWrite);
   switch (work.write->Evaluate(turn)) {
     case GuardedWrite::Outcome::kOpen:
       // Enough have taken it: it waits for a lease to end, or for the disk.
@@ -104,6 +107,7 @@ void Primary::Evaluate(Work& work, const Turn& turn) {
 }
 
 void Primary::AnswerWritten(Work& work, const Turn& turn) {
+  CHECK(work.write->tally().Decided());
   if (turn.view->has_sites() && work.write->is_kept_aside() &&
       !Sabotaged(parts_.settings.rules.site_barrier)) {
     for (const OperationPtr& operation : work.batch) {
@@ -151,6 +155,7 @@ PendingWrite* Primary::WriteAt(const SentFrame& frame, size_t index) {
 
 void Primary::OnAck(Peer from, const SentFrame& frame, size_t index, bool heard,
                     const Standing* standing, const Turn& turn) {
+  SLOW_CHECK(stripe_.mutex().IsHeld());
   if (PendingWrite* write = WriteAt(frame, index)) {
     heard ? write->OnHeard(from) : write->OnAck(from);
     write->work != nullptr ? Evaluate(*write->work, turn) : EvaluateCommand(*write, turn);
@@ -177,6 +182,7 @@ void Primary::JoinStep(std::string_view key, uint64_t time, Peer from, const Sta
 }
 
 void Primary::OnNack(Peer from, const Changes::Place& place, const Nack& nack, const Turn& turn) {
+  SLOW_CHECK(stripe_.mutex().IsHeld());
   PendingWrite* const write = WriteAt(*place.frame, place.index);
   if (nack.lacks_base && write != nullptr && write->SendWhole(from, turn)) return;
   parts_.changes.OnNack(from, place);
@@ -191,6 +197,7 @@ void Primary::OnNack(Peer from, const Changes::Place& place, const Nack& nack, c
 }
 
 void Primary::OnSynced(uint64_t round, const Turn& turn) {
+  SLOW_CHECK(stripe_.mutex().IsHeld());
   if (Work* work = WorkOf(round, State::kWrite); work != nullptr) Evaluate(*work, turn);
   if (const uint64_t first = RoundOf(index_, kFirstShareRound); round >= first) {
     PendingWrite* const share = writes_.At(static_cast<uint32_t>(EntryIndex(first, round)));
@@ -200,6 +207,7 @@ void Primary::OnSynced(uint64_t round, const Turn& turn) {
 }
 
 bool Primary::Yield(uint32_t vnode, const Turn& turn) {
+  SLOW_CHECK(stripe_.mutex().IsHeld());
   grants_.GiveUp(vnode, turn);
   bool is_open = false;
   writes_.ForEach([&](const PendingWrite& write) {
@@ -210,6 +218,7 @@ bool Primary::Yield(uint32_t vnode, const Turn& turn) {
 }
 
 void Primary::Withdraw(uint32_t vnode) {
+  SLOW_CHECK(stripe_.mutex().IsHeld());
   writes_.ForEach([vnode](PendingWrite& write) {
     if (write.vnode() == vnode && IsCurrent(write)) write.Withdraw();
   });

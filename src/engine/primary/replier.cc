@@ -82,6 +82,7 @@ void Replier::AnswerNil(Operation& operation, const Turn& turn) {
 
 Failure FailureOfWriting(const ClusterState& cluster, const DiskHealth& disk,
                          const Commands& commands, const Turn& turn) {
+  SLOW_CHECK(commands.keys.empty() || !Stripe::Mutex::IsNoneHeld());
   const auto is_displaced = [&](const std::string& key) { return cluster.IsDisplaced(key); };
   const bool is_located = commands.IsLocatedBy(turn.view->topology());
   if (!is_located || std::ranges::any_of(commands.keys, is_displaced))
@@ -121,6 +122,9 @@ void Replier::Answer(PendingReply& operation, Outcome outcome, std::string bytes
 
 void Replier::HandOver(PendingReply& operation, Outcome outcome, std::string bytes, uint64_t after,
                        const Turn& turn, const Failure& failure) {
+  CHECK(!operation.answered);
+  // Rule 4: "nothing was done" is said only when a crash cannot bring the own copy back.
+  CHECK(outcome != Outcome::kRefused || !failure || !MayComeBack(operation.undone));
   operation.answered = true;
   if (operation.request == 0) return;
   if (operation.script != nullptr && outcome == Outcome::kDone) {

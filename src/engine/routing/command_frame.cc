@@ -1,5 +1,6 @@
 #include "routing/command_frame.h"
 
+#include "base/check.h"
 #include "request/internal_commands.h"
 
 namespace kindred {
@@ -21,6 +22,8 @@ std::optional<std::string_view> KeyOfFramed(const CommandRow& row, Args args, ui
 }
 
 void CommandFrame::Add(const Request& request, uint64_t client_request, Job::Then then) {
+  CHECK(!is_full());
+  SLOW_CHECK(IsSmallCommand(request.args));
   entries.push_back({request.row, static_cast<uint32_t>(bytes.size()), request.connection,
                      client_request, std::move(then)});
   const Level& write = request.consistency->write;
@@ -53,6 +56,7 @@ bool CommandFrame::Parse(const CommandTable& commands, Views* views) {
 
 Request CommandFrame::RequestAt(size_t index, Views* views) const {
   const Entry& entry = entries[index];
+  CHECK(entry.row != nullptr);
   ByteReader in(std::string_view(bytes).substr(entry.offset));
   const CommandEntry command = ReadCommand(in, &views->args).value();
   views->consistency.write = command.level == CommandEntry::kQuorum ? Level::Quorum()

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "base/check.h"
 #include "replica/stored_entries.h"
 #include "replica/stripe.h"
 #include "request/internal_commands.h"
@@ -53,8 +54,14 @@ bool AreWantsOf(const Commands& commands, std::string_view bytes) {
          std::ranges::all_of(wants.keys, has_db);
 }
 
-// Of the replies that are not just passed on to a client. REQUIRES: it is one reply
+bool IsOneReply(std::string_view bytes) {
+  const auto length = ReplyLength(bytes);
+  return length.ok() && *length == bytes.size();
+}
+
+// Of the replies that are not just passed on to a client.
 bool IsReplyOf(const CommandRow& row, std::string_view reply) {
+  SLOW_CHECK(IsOneReply(reply));
   if (&row == &RecordRow() || &row == &QueueRow()) {
     Record record;
     return RecordOfReply(reply, &record);
@@ -62,8 +69,8 @@ bool IsReplyOf(const CommandRow& row, std::string_view reply) {
   return row.join != Join::kSum || reply.starts_with(':') || reply.starts_with('-');
 }
 
-// REQUIRES: it is one reply
 bool IsReplyOf(const Commands& commands, std::string_view reply) {
+  SLOW_CHECK(IsOneReply(reply));
   if (reply.starts_with('-')) return true;
   const bool may_be_nil = !commands.watches.empty() || !commands.decision.empty();
   const bool is_nil = reply == "*-1\r\n" || reply == "_\r\n";
@@ -79,8 +86,7 @@ bool IsReplyOf(const Commands& commands, std::string_view reply) {
 bool IsAnswerTo(const Job& job, const Forwarded& answer, const Failure& failure) {
   if (answer.outcome == Outcome::kNotHere) return true;
   if (answer.outcome == Outcome::kWants) return !failure && AreWantsOf(*job.commands, answer.reply);
-  const auto length = ReplyLength(answer.reply);
-  if (!length.ok() || *length != answer.reply.size()) return false;
+  if (!IsOneReply(answer.reply)) return false;
   if (answer.outcome == Outcome::kDone) return !failure && IsReplyOf(*job.commands, answer.reply);
   // A read may have begun a write, to confirm its key.
   const bool is_confirmation =

@@ -1,5 +1,6 @@
 #include "routing/frame_router.h"
 
+#include "base/check.h"
 #include "loop/key_prefetcher.h"
 #include "request/locate.h"
 #include "routing/forward.h"
@@ -57,6 +58,7 @@ bool FrameRouter::OnFrame(Peer from, LinkId link, const ForwardFrame& frame, con
 }
 
 CommandFrame& FrameRouter::Keep(std::unique_ptr<CommandFrame> frame) {
+  CHECK(!frame->entries.empty());
   const uint64_t id = frame->id = deps_.ids.Next(frame->entries.size());
   return *frames_.try_emplace(frames_.end(), id, std::move(frame))->second;
 }
@@ -126,6 +128,7 @@ void FrameRouter::RunFrames(const Turn& turn) {
 }
 
 bool FrameRouter::TryRun(Stripe& stripe, const Located& command, const Turn& turn) {
+  SLOW_CHECK(stripe.mutex().IsHeld());
   const auto& [frame, index] = command.place;
   // The session has looked for room on the client's node only.
   if (frame->sender.peer != kSelf &&
@@ -192,12 +195,15 @@ void FrameRouter::End(Place place, JobResult&& result, const Turn& turn) {
 }
 
 void FrameRouter::ReplyToClient(uint64_t request, JobResult&& result, const Turn& turn) {
+  CHECK(client_requests_ > 0);
   --client_requests_;
   turn.out->replies.push_back(
       {request, result.after, std::move(result.reply), result.lookups, result.failure});
 }
 
 void FrameRouter::Remove(Place place) {
+  CHECK(place.frame->entries[place.index].row != nullptr);
+  CHECK(commands_ > 0);
   place.frame->entries[place.index].row = nullptr;
   --commands_;
   if (++place.frame->ended == place.frame->entries.size()) frames_.erase(uint64_t{place.frame->id});
@@ -225,6 +231,7 @@ Job FrameRouter::TakeJob(Place place, const Topology& topology) {
 // Its key is located as it was for the first attempt, so a retry notices if it has another slot
 // now.
 uint64_t FrameRouter::HandToRouter(Place place, uint64_t undone) {
+  CHECK(place.frame->sender.peer == kSelf);
   const CommandFrame& frame = *place.frame;
   const uint64_t id = EntryId(frame.id, place.index), sent_ms = frame.sent_ms;
   const Peer primary = frame.primary;

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "absl/container/btree_map.h"
+#include "base/check.h"
 #include "loop/job_ids.h"
 
 namespace kindred {
@@ -28,6 +29,7 @@ class JobTable {
   }
   template <typename... Args>
   Entry& AddAs(uint64_t id, Args&&... args) {
+    SLOW_CHECK(!entries_.contains(id));
     auto entry = std::make_unique<Entry>(id, std::forward<Args>(args)...);
     return *entries_.try_emplace(entries_.end(), id, std::move(entry))->second;
   }
@@ -36,9 +38,16 @@ class JobTable {
     const auto found = entries_.find(id);
     return found == entries_.end() ? nullptr : found->second.get();
   }
-  // These two: REQUIRES: it is there
-  Entry& At(uint64_t id) { return *entries_.at(id); }
-  std::unique_ptr<Entry> Take(uint64_t id) { return std::move(entries_.extract(id).mapped()); }
+  Entry& At(uint64_t id) {
+    Entry* const entry = Find(id);
+    CHECK(entry != nullptr);
+    return *entry;
+  }
+  std::unique_ptr<Entry> Take(uint64_t id) {
+    auto taken = entries_.extract(id);
+    CHECK(!taken.empty());
+    return std::move(taken.mapped());
+  }
 
   size_t size() const { return entries_.size(); }
   auto begin() const { return entries_.begin(); }

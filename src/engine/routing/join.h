@@ -23,6 +23,9 @@ class JoinState {
   // The reply of part `index`, RESP bytes. REQUIRES: each part once.
   void Add(size_t index, Outcome outcome, uint64_t after, std::string bytes,
            const Failure& failure = {}) {
+    CHECK(left_ > 0);
+    CHECK(index != first_error_);
+    CHECK(join_ != Join::kArray || replies_.at(index).empty());
     if (bytes.starts_with('-') && index < first_error_) {
       first_error_ = index;
       failure_ = failure;
@@ -39,7 +42,10 @@ class JoinState {
     --left_;
   }
   // So many have no reply, as another part's is an error.
-  void Skip(size_t parts) { left_ -= parts; }
+  void Skip(size_t parts) {
+    CHECK(parts <= left_);
+    left_ -= parts;
+  }
   bool Complete() const { return left_ == 0; }
   uint64_t after() const { return after_; }
   Outcome outcome() const { return outcome_; }  // the worst of the parts'

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/check.h"
 #include "primary/worker_run.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
@@ -100,6 +101,8 @@ KeyReader::KeyReader(const ReadParts& parts) : parts_(parts), readings_(parts.id
 KeyReader::~KeyReader() = default;
 
 void KeyReader::Read(Job&& job, const Turn& turn) {
+  CHECK(job.commands->list.size() == 1);
+  CHECK(job.commands->keys.size() == 1);
   Begin(readings_.Add(std::move(job), For::kJob), turn);
 }
 
@@ -240,6 +243,7 @@ void KeyReader::OnTell(Peer from, Tell&& tell, const Turn& turn) {
 
 void KeyReader::OnEnough(Reading& reading, const Turn& turn) {
   QuorumRead& read = *reading.read;
+  CHECK(read.Enough());
   if (read.IsOutdated()) return Begin(reading, turn);
   ReadRepair repair(parts_, *reading.job.commands, read);
   const bool mends = reading.what_for == For::kMending;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "command/run_command.h"
 #include "merging/merge_siblings.h"
 #include "request/locate.h"
@@ -19,6 +20,7 @@ bool HasLeases(const Settings& settings, const Turn& turn) {
 
 // How the key is used through this node. REQUIRES: the stripe's lock.
 void TellUse(Stripe& stripe, std::string_view record_key, Call* call) {
+  SLOW_CHECK(stripe.mutex().IsHeld());
   const KeyUses& uses = stripe.uses();
   const uint32_t use = stripe.cache().UseOf(record_key).value_or(uses.First());
   if (uses.by() == KeyUses::By::kTime) call->idle_s = static_cast<int64_t>(uses.IdleMs(use) / 1000);
@@ -30,6 +32,7 @@ void TellUse(Stripe& stripe, std::string_view record_key, Call* call) {
 // REQUIRES: the stripe's lock, as long as it is used.
 NodePages::Finder FinderIn(Stripe& stripe) {
   return [&stripe](const std::string& record_key, uint32_t) {
+    SLOW_CHECK(stripe.mutex().IsHeld());
     const CachedRecord* entry = stripe.FindToRead(record_key);
     return NodePages::Lookup{entry == nullptr ? nullptr : &entry->record};
   };
@@ -240,6 +243,7 @@ bool OwnCopy::MayBeLeased(const CommandRow& row, const Consistency& consistency,
 
 bool OwnCopy::IsCovered(const Stripe& stripe, CachedRecord& entry, uint32_t vnode,
                         const Turn& turn) const {
+  SLOW_CHECK(stripe.mutex().IsHeld());
   if (!parts_.held_leases.Cover(stripe, entry, vnode, turn)) {
     parts_.step_joiner.WantWhole(vnode, turn);
     return false;
@@ -256,12 +260,14 @@ bool OwnCopy::LeavesToOthers(uint64_t sequence, const ReplicaSet& replicas, uint
 
 bool OwnCopy::IsLeased(const Stripe& stripe, CachedRecord& entry, uint32_t vnode,
                        const Turn& turn) const {
+  SLOW_CHECK(stripe.mutex().IsHeld());
   return HasLeases(parts_.settings, turn) &&
          IsEnough(Covered::kByLease, stripe, entry, vnode, turn);
 }
 
 const CachedRecord* OwnCopy::FindLeased(Stripe& stripe, std::string_view record_key, uint32_t vnode,
                                         const Turn& turn) {
+  SLOW_CHECK(stripe.mutex().IsHeld());
   if (!HasLeases(parts_.settings, turn) || !turn.view->IsReplica(vnode) ||
       parts_.loader.IsLoading(record_key))
     return nullptr;
@@ -314,6 +320,7 @@ std::optional<Record> OwnCopy::DecidedRecord(const std::string& record_key, cons
 // The next transaction on a busy key begins before its replicas have heard from its primary.
 std::optional<Record> OwnCopy::WithDoneParts(const Stripe& stripe,
                                              const CachedRecord& entry) const {
+  SLOW_CHECK(stripe.mutex().IsHeld());
   const std::vector<UndecidedGroup> groups = stripe.UndecidedOf(entry);
   if (groups.empty()) return entry.record;
   const std::string& decision = groups.front()->decision;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/check.h"
+#include "base/excused.h"
 #include "routing/key_reader.h"
 
 namespace kindred {
@@ -28,6 +30,8 @@ PartSender::PartSender(Router& router, const Rules& rules, const Job& whole, Pla
       then_(std::move(then)) {}
 
 void PartSender::Start(const Turn& turn) {
+  CHECK(lanes_.empty());
+  CHECK(plan_.step != Part::Step::kPrepare || plan_.describe != nullptr);
   std::vector<std::pair<uint32_t, size_t>> by_vnode;
   by_vnode.reserve(plan_.keys.size());
   for (const size_t key : plan_.keys)
@@ -67,6 +71,7 @@ Share PartSender::ShareOf(Keys keys) const {
 
 // After a conflict it hears out what is under way, to learn more of the contended keys.
 void PartSender::SendMore(const Turn& turn) {
+  CHECK(then_ != nullptr);
   if (std::exchange(is_sending_, true)) return;
   const bool is_in_turn = plan_.step == Part::Step::kLock && !Sabotaged(rules_.queue_in_order);
   const auto has_failed = [this] {
@@ -81,7 +86,11 @@ void PartSender::SendMore(const Turn& turn) {
     next->first == kAlone ? SendAlone(next->second, turn) : SendPart(next->second, turn);
   }
   is_sending_ = false;
-  if (has_failed() || open_ == 0) std::exchange(then_, nullptr)(std::move(votes_), turn);
+  if (!has_failed() && open_ > 0) return;
+  // Unless it has failed, every key has had exactly one vote.
+  CHECK(has_failed() || !votes_.conflicts.empty() || votes_.yes_keys == plan_.keys.size() ||
+        Excused(rules_.prepare_all));
+  std::exchange(then_, nullptr)(std::move(votes_), turn);
 }
 
 void PartSender::SendAlone(Lane& lane, const Turn& turn) {
@@ -128,11 +137,15 @@ void PartSender::Send(std::shared_ptr<const Commands> commands, Lane& lane,
       plan_.step == Part::Step::kRead && commands->part == nullptr && lanes_.size() > 1;
   size_t count = is_left_out ? kLeftOutReadKeys : commands->ArgumentBytes() / kBytesPerLaneKey;
   for (const Keys keys : shares) count += keys.size();
+  // Locks are asked for one primary at a time.
+  CHECK(plan_.step != Part::Step::kLock || open_ == 0 || Excused(rules_.queue_in_order));
   lane.sent_keys += count;
   ++open_;
   auto hear = [self = shared_from_this(), &lane, count, is_part = commands->part != nullptr,
                shares = std::move(shares)](JobResult&& result, const Turn& then) {
     if (self->then_ == nullptr) return;
+    CHECK(self->open_ > 0);
+    CHECK(lane.sent_keys >= count);
     lane.sent_keys -= count;
     --self->open_;
     self->OnAnswer(shares, is_part, std::move(result));
@@ -169,6 +182,7 @@ void PartSender::Count(Keys keys, Vote&& vote, const JobResult& result) {
       Sabotaged(rules_.prepare_all))
     return;
   if (vote.what == Vote::What::kYes) {
+    votes_.yes_keys += keys.size();
     for (size_t i = 0; i < vote.records.size(); ++i)
       votes_.records.emplace_back(keys[i], std::move(vote.records[i]));
     if (vote.group_time != 0)

@@ -34,6 +34,7 @@ struct Votes {
   std::vector<SiteBarrier::Group> prepared;  // at LOCAL_QUORUM
   uint64_t after = 0;                        // see JobResult
   size_t bytes = 0;                          // of the answers
+  size_t yes_keys = 0;                       // of the shares that have voted yes
   // With one of the following, not all shares may have been sent.
   std::vector<size_t> conflicts;
   std::optional<JobResult> failure;

@@ -4,6 +4,7 @@
 #include <mutex>
 #include <utility>
 
+#include "base/check.h"
 #include "loop/job_ids.h"
 #include "loop/key_prefetcher.h"
 #include "loop/record_loader.h"
@@ -21,6 +22,7 @@ constexpr size_t kVotedBytesMax = size_t{2} << 20;
 }  // namespace
 
 void Participant::Run(const Job& job, uint64_t request, const Turn& turn) {
+  SLOW_CHECK(Stripe::Mutex::IsNoneHeld());
   const Part& part = *job.commands->part;
   const size_t count = part.shares.size();
   const uint64_t id = deps_.ids.Next(count);
@@ -75,6 +77,8 @@ std::optional<uint32_t> Participant::VnodeOf(const Share& share, const Turn& tur
 }
 
 bool Participant::TryRead(Ballot& ballot, const Located& share, const Turn& turn) {
+  SLOW_CHECK(deps_.stripes[share.stripe].mutex().IsHeld());
+  CHECK(ballot.part->step == Part::Step::kRead);
   Vote vote{Vote::What::kYes};
   for (const Share::Key& each : ballot.part->shares[share.index].keys) {
     const CachedRecord* const entry =
@@ -89,6 +93,8 @@ bool Participant::TryRead(Ballot& ballot, const Located& share, const Turn& turn
 
 bool Participant::TryPrepare(const Job& job, const Ballot& ballot, const Located& share,
                              const Turn& turn) {
+  SLOW_CHECK(deps_.stripes[share.stripe].mutex().IsHeld());
+  CHECK(ballot.part->step == Part::Step::kPrepare);
   const Share& keys = ballot.part->shares[share.index];
   HeldRecords held;
   for (const Share::Key& each : keys.keys) {
@@ -130,6 +136,7 @@ void Participant::OnResult(Ballot& ballot, size_t index, const JobResult& result
 }
 
 void Participant::Cast(Ballot& ballot, size_t index, Vote vote, const Turn& turn) {
+  CHECK(index < ballot.votes.size());
   if (ballot.bytes > kVotedBytesMax && !vote.records.empty()) vote = {Vote::What::kNotRun};
   for (const Record& record : vote.records) ballot.bytes += record.MemoryBytes();
   ballot.votes[index] = std::move(vote);
@@ -137,6 +144,7 @@ void Participant::Cast(Ballot& ballot, size_t index, Vote vote, const Turn& turn
 }
 
 void Participant::AnswerIfComplete(Ballot& ballot, const Turn& turn) {
+  CHECK(ballot.open > 0);
   if (--ballot.open > 0) return;
   const bool is_each =
       !Sabotaged(deps_.settings.rules.vote_by_share) || ballot.part->step != Part::Step::kPrepare;

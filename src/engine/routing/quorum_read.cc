@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/check.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -20,6 +21,8 @@ QuorumRead::QuorumRead(const ReadParts& parts, std::string_view key, uint32_t vn
 
 // Who is content with less than a majority sees also what this node has only heard of.
 void QuorumRead::AddOwn(const Stripe& stripe, const CachedRecord& entry, const Turn& turn) {
+  SLOW_CHECK(stripe.mutex().IsHeld());
+  CHECK(asked_.empty());
   NoteTime(parts_.clock.Peek(turn.now_ms), stripe.fence());
   tally_.Add(kSelf, IsQuorum() || is_local_ ? entry.record : stripe.Latest(entry));
   own_after_ = entry.sequence;
@@ -73,6 +76,7 @@ bool QuorumRead::MayBeEnough() const {
 }
 
 void QuorumRead::OnTell(Peer from, Tell&& tell) {
+  CHECK(tell.items.size() == 1);
   Tell::Item& item = tell.items.front();
   if (item.same && !tally_.Has(kSelf)) return;  // it was sent no digest to compare with
   NoteTime(tell.clock, tell.fence);
@@ -114,6 +118,7 @@ bool QuorumRead::HasToBeConfirmed() const {
 // no change that is to be told: its writer knows that this node has it, and it shows when it is
 // decided.
 void QuorumRead::JoinStep(const Turn& turn) {
+  CHECK(Enough());
   if (step_ == 0 || told_.empty() || !tally_.Agree()) return;
   Stripe& stripe = parts_.stripes.OfVnode(vnode_);
   std::lock_guard lock(stripe.mutex());

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "absl/container/inlined_vector.h"
+#include "base/check.h"
 #include "message/record_messages.h"
 #include "quorum/read_tally.h"
 #include "replica/stripe.h"
@@ -55,8 +56,11 @@ class QuorumRead {
 
   // Some replica keeps a group on the key that it does not show yet.
   bool HasMetKeptGroup() const { return !undecided_.empty(); }
-  // Its replicas are those of one site. REQUIRES: nothing has been added.
-  void set_local() { is_local_ = true; }
+  // Its replicas are those of one site.
+  void set_local() {
+    CHECK(tally_.answers() == 0);
+    is_local_ = true;
+  }
   // A replica whose lease covers the key may answer for a majority (Tell::is_leased).
   void set_takes_leased() { takes_leased_ = true; }
   bool takes_leased() const { return takes_leased_; }

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "base/check.h"
+#include "base/excused.h"
+
 namespace kindred {
 
 ReadRepair::ReadRepair(const ReadParts& parts, const Commands& commands, const QuorumRead& read)
@@ -9,7 +12,9 @@ ReadRepair::ReadRepair(const ReadParts& parts, const Commands& commands, const Q
       key_(commands.keys.front()),
       vnode_(commands.vnode),
       stripe_(parts.stripes.OfVnode(vnode_)),
-      read_(read) {}
+      read_(read) {
+  CHECK(read.Enough());
+}
 
 bool ReadRepair::MaySpread(const Record& merged) const {
   return std::ranges::all_of(merged.versions, [this](const Version& v) {
@@ -18,6 +23,12 @@ bool ReadRepair::MaySpread(const Record& merged) const {
 }
 
 void ReadRepair::Spread(const Record& merged, const Turn& turn) {
+  // Rule 6 of primary/primary.h.
+  const auto is_decided = [this](const Version& version) {
+    return !version.guarded || parts_.clock.IsDecided(version.dot, parts_.store.durable());
+  };
+  SLOW_CHECK(std::ranges::all_of(merged.versions, is_decided) ||
+             Excused(parts_.settings.rules.spread_decided_only));
   const Replicate copy = CopyOf(merged, turn);
   for (Peer peer : read_.tally().Behind()) {
     if (peer != kSelf) {

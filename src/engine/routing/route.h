@@ -42,6 +42,11 @@ struct Route {
   uint64_t outdated_epoch = 0;  // nor as long as this node goes by that
   IfUnknown if_unknown = IfUnknown::kNoRetry;
   uint64_t lacks_history_since_ms = 0;  // 0: no primary has said so
+
+  // It only reads, or is a retry, which finds the completion record of an earlier attempt.
+  bool MayRunTwice() const {
+    return !job.how.writes || if_unknown == IfUnknown::kRepeat || job.attempt.is_retry;
+  }
 };
 
 }  // namespace kindred

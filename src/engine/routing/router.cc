@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/check.h"
 #include "routing/forward.h"
 #include "routing/participant.h"
 
@@ -47,6 +48,9 @@ Router::Router(const Parts& parts)
 Router::~Router() = default;
 
 void Router::Send(Job&& job, How how, const Turn& turn) {
+  CHECK(job.then != nullptr);
+  SLOW_CHECK(job.commands->part != nullptr || !job.commands->IsLocatedBy(turn.topology()) ||
+             turn.view->CommonVnode(job.commands->keys).has_value());
   job.how = how;
   Dispatch(routes_.Add(std::move(job)), turn);
 }
@@ -66,6 +70,7 @@ Route& Router::AddForPeer(Job&& job) {
 void Router::RunForPeer(Job&& job, const Turn& turn) { RunHere(AddForPeer(std::move(job)), turn); }
 
 void Router::RelayForPeer(Job&& job, Peer to, const Turn& turn) {
+  CHECK(to != kSelf);
   Route& route = AddForPeer(std::move(job));
   if (!turn.view->alive(to)) return End(route, {Outcome::kNotHere}, turn);
   SendTo(to, route, turn);
@@ -173,6 +178,7 @@ void Router::NameOnce(Route& route, Peer primary, const Turn& turn) {
 }
 
 void Router::RunHere(Route& route, const Turn& turn) {
+  SLOW_CHECK(Stripe::Mutex::IsNoneHeld());
   const Job& job = route.job;
   if (job.commands->part != nullptr) {
     route.place = JobPlace::kHere;
@@ -197,6 +203,7 @@ void Router::RunHere(Route& route, const Turn& turn) {
 }
 
 void Router::SendTo(Peer peer, Route& route, const Turn& turn) {
+  CHECK(peer != kSelf);
   route.place = JobPlace::kForwarded;
   route.runner = peer;
   route.target = turn.view->FirstHopTo(peer);
@@ -239,8 +246,10 @@ void Router::OnHandover(Outbox::Handover handover, const Turn& turn) {
 }
 
 void Router::OnRan(Route& route, JobResult&& result, const Turn& turn) {
+  CHECK(!route.is_for_peer);
   if (MayFindQuorum(route, result, turn)) {
     if (result.outcome == Outcome::kUnknown) NoteUnknown(route);
+    CHECK(result.outcome == Outcome::kRefused || route.MayRunTwice());
     return Retry(route, 0, turn);
   }
   if (result.outcome != Outcome::kNotHere) return End(route, std::move(result), turn);
@@ -297,6 +306,7 @@ void Router::SendReturned(const Turn& turn) {
   std::vector<uint64_t> ready;
   for (const uint64_t id : returned_) {
     const Route& route = routes_.At(id);
+    SLOW_CHECK(route.place == JobPlace::kReturned);
     if (route.outdated_epoch != epoch && route.due_ms <= turn.now_ms) ready.push_back(id);
   }
   for (const uint64_t id : ready) {

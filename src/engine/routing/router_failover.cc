@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "base/check.h"
 #include "base/number.h"
 #include "routing/router.h"
 
@@ -97,6 +98,7 @@ void Router::OnSilence(Route& route, const Turn& turn) {
 void Router::OnLost(Route& route, const Turn& turn) {
   if (route.if_unknown == IfUnknown::kEnd) return GiveUp(route, turn);
   NoteUnknown(route);
+  CHECK(route.MayRunTwice());
   Retry(route, 0, turn);
 }
 

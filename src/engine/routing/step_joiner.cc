@@ -4,6 +4,7 @@
 #include <mutex>
 
 #include "absl/container/inlined_vector.h"
+#include "base/check.h"
 
 namespace kindred {
 namespace {
@@ -17,6 +18,7 @@ constexpr uint64_t kAskAgainMsMax = 1000;
 StepJoiner::StepJoiner(const Parts& parts) : parts_(parts) {}
 
 Step StepJoiner::Tell(Peer to, uint32_t vnode, const Turn& turn) {
+  SLOW_CHECK(parts_.stripes.OfVnode(vnode).mutex().IsHeld());
   const uint64_t holder = parts_.stripes.OfVnode(vnode).grants().Of(vnode).holder;
   const bool holds = holder == parts_.clock.actor();
   if (!holds) parts_.primaries.OfVnode(vnode).WantGrantForReads(vnode, turn);
@@ -27,6 +29,7 @@ Step StepJoiner::Tell(Peer to, uint32_t vnode, const Turn& turn) {
 // primary's own writes can change them, or something that one of those nodes will tell.
 bool StepJoiner::Joins(uint32_t vnode, uint64_t step, std::span<const std::pair<Peer, Step>> told,
                        const Turn& turn) {
+  SLOW_CHECK(parts_.stripes.OfVnode(vnode).mutex().IsHeld());
   const Peer primary = turn.view->PrimaryOf(vnode);
   const uint64_t holder = parts_.stripes.OfVnode(vnode).grants().Of(vnode).holder;
   bool granted = holder != 0 && (primary != kSelf || holder == parts_.clock.actor());
@@ -43,10 +46,12 @@ bool StepJoiner::Joins(uint32_t vnode, uint64_t step, std::span<const std::pair<
 }
 
 std::optional<uint64_t> StepJoiner::RootOf(uint32_t vnode, const Turn& turn) {
+  SLOW_CHECK(parts_.stripes.OfVnode(vnode).mutex().IsHeld());
   return parts_.stripes.OfVnode(vnode).RootOf(turn.topology().SlotsOf(vnode));
 }
 
 void StepJoiner::WantWhole(uint32_t vnode, const Turn& turn) {
+  SLOW_CHECK(parts_.stripes.OfVnode(vnode).mutex().IsHeld());
   const PeerList& vouchers = turn.view->VouchersOf(vnode);
   const bool may_ask = vouchers.size() == 1 && turn.view->link_up(vouchers.front());
   if (!may_ask || parts_.generations.IsWhole(vnode)) return;

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "base/check.h"
+
 namespace kindred {
 
 const SearchExchange::VnodesByPeer& SearchExchange::Primaries(const ClusterView& view) {
@@ -15,6 +17,7 @@ const SearchExchange::VnodesByPeer& SearchExchange::Primaries(const ClusterView&
 
 void SearchExchange::Ask(Peer primary, SearchAsk ask, std::shared_ptr<const search::Search> search,
                          Then then, const Turn& turn) {
+  CHECK(!asked_.contains(ask.id));
   const Peer hop = turn.view->FirstHopTo(primary);
   if (!turn.view->link_up(hop)) return then({ask.id, SearchTell::What::kAskAgain}, 0, turn);
   const uint64_t ceiling_ms =

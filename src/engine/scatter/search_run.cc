@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "indexing/own_documents.h"
 #include "request/document_command.h"
 
@@ -115,6 +116,7 @@ void SearchRun::Ask(const SearchExchange::VnodesByPeer& primaries, const Turn& t
 void SearchRun::OnTell(SearchTell&& tell, uint64_t after, const Turn& turn) {
   using What = SearchTell::What;
   const auto asked = asked_.extract(tell.id);
+  CHECK(!asked.empty());
   if (tell.what == What::kError) return End(JobResult::Rejected(tell.bytes), turn);
   if (tell.what == What::kAnswer) {
     after_ = std::max(after_, after);
@@ -176,6 +178,9 @@ std::optional<JobResult> SearchRun::ReasonToGiveUp(const Turn& turn) const {
 // --- the second phase
 
 void SearchRun::Fetch(const Turn& turn) {
+  // Every vnode has answered.
+  CHECK(asked_.empty());
+  CHECK(unanswered_.empty());
   if (on_keys_ != nullptr) return on_keys_(std::move(work_->keys), turn);
   if (!work_->search->needs_documents())
     return Compute(&Work::Reply, answer_bytes_, &SearchRun::Answer, turn);

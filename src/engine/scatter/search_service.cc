@@ -1,5 +1,6 @@
 #include "scatter/search_service.h"
 
+#include "base/check.h"
 #include "command/handler_tools.h"
 #include "indexing/indexer.h"
 #include "request/internal_commands.h"
@@ -38,6 +39,7 @@ SearchService::SearchService(const SearchParts& parts, uint32_t loop)
 SearchService::~SearchService() = default;
 
 uint64_t SearchService::Submit(const Request& request, const Turn& turn) {
+  CHECK(request.args.size() > 1);
   const uint64_t id = parts_.ids.Next();
   SearchCommand command = SearchCommand::Of(request);
   if (DeletesDocuments(request)) {

@@ -29,8 +29,8 @@ class SearchService {
   SearchService(const SearchParts& parts, uint32_t loop);
   ~SearchService();
 
-  // The reply comes with the id that is returned, maybe within this turn. REQUIRES: the command's
-  // first argument names an index or an alias
+  // The reply comes with the id that is returned, maybe within this turn. REQUIRES: the command has
+  // an argument, which is taken for the name of an index or an alias
   uint64_t Submit(const Request& request, const Turn& turn);
   void Abandon(uint64_t id);
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <mutex>
 
+#include "base/check.h"
 #include "repair/anti_entropy.h"
 #include "replica/stored_entries.h"
 #include "request/internal_commands.h"
@@ -72,6 +73,7 @@ void SlotComparison::GoOn(const Turn& turn) {
 }
 
 void SlotComparison::OnPage(const Page& page, const Turn& turn) {
+  CHECK(!ask_.has_value());
   progress_ms_ = turn.now_ms;
   ours_.clear();
   for (const Entry& entry : page) {
@@ -86,6 +88,8 @@ void SlotComparison::OnPage(const Page& page, const Turn& turn) {
 }
 
 void SlotComparison::OnTell(const RangeTell& tell, const Turn& turn) {
+  CHECK(Awaits(peer_, tell.id));
+  CHECK(!ranges_.empty());
   for (RangeTell::Item& item : DifferencesOf(*ask_, ours_, tell))
     keys_.push_back(std::move(item.key));
   Range& range = ranges_.front();
@@ -121,6 +125,7 @@ void SlotComparison::Verify(const std::string& key, const Record& read, const Tu
     if (entry == nullptr) return;
     if (!IsUpToDate(entry->record, read, parts_.clock.actor(), turn.time_ms)) return ReadLater(key);
   }
+  CHECK(reading_ > 0);
   --reading_;
   GoOn(turn);
 }

@@ -3,6 +3,7 @@
 #include <initializer_list>
 #include <mutex>
 
+#include "base/check.h"
 #include "base/hash.h"
 #include "repair/anti_entropy.h"
 
@@ -19,6 +20,7 @@ uint64_t StampOf(std::initializer_list<uint64_t> numbers) {
 }
 
 void AddContents(Stripe& stripe, const Topology& topology, StampTell::Item* item) {
+  SLOW_CHECK(stripe.mutex().IsHeld());
   const auto [first, last] = topology.SlotsOf(item->vnode);
   for (uint16_t slot = first; slot <= last; ++slot)
     item->slots.push_back(stripe.digests().Of(slot).value_or(kUnknownDigest));
@@ -31,6 +33,7 @@ void AddContents(Stripe& stripe, const Topology& topology, StampTell::Item* item
 }  // namespace
 
 Answered TellStamps(const SearchParts& parts, const StampAsk& ask, const ClusterView& view) {
+  SLOW_CHECK(Stripe::Mutex::IsNoneHeld());
   StampTell tell{ask.id, {}, parts.flushes.flushed()};
   while (!tell.flushed.empty() && tell.flushed.back() == 0) tell.flushed.pop_back();
   for (const auto& [vnode, known] : ask.items) {
@@ -53,6 +56,7 @@ Answered TellStamps(const SearchParts& parts, const StampAsk& ask, const Cluster
 
 uint64_t OwnStamp(const SearchParts& parts, uint32_t vnode, uint64_t definitions,
                   const ClusterView& view) {
+  SLOW_CHECK(Stripe::Mutex::IsNoneHeld());
   Stripe& stripe = parts.stripes.OfVnode(vnode);
   std::lock_guard lock(stripe.mutex());
   const Grant& grant = stripe.grants().Of(vnode);
@@ -61,6 +65,7 @@ uint64_t OwnStamp(const SearchParts& parts, uint32_t vnode, uint64_t definitions
 }
 
 uint64_t TenureOf(const SearchParts& parts, std::span<const uint32_t> vnodes, const Turn& turn) {
+  SLOW_CHECK(Stripe::Mutex::IsNoneHeld());
   uint64_t tenure = StampOf({turn.view->dealt_epoch()});
   if (turn.view->is_alone()) return tenure;
   bool holds_all = true;
@@ -79,12 +84,14 @@ uint64_t TenureOf(const SearchParts& parts, std::span<const uint32_t> vnodes, co
 }
 
 void WantGrant(const SearchParts& parts, uint32_t vnode, const Turn& turn) {
+  SLOW_CHECK(Stripe::Mutex::IsNoneHeld());
   std::lock_guard lock(parts.stripes.OfVnode(vnode).mutex());
   parts.primaries.OfVnode(vnode).WantGrantForReads(vnode, turn);
 }
 
 std::vector<uint16_t> DifferingSlots(const SearchParts& parts, const StampTell::Item& theirs,
                                      const Topology& topology) {
+  SLOW_CHECK(Stripe::Mutex::IsNoneHeld());
   const auto [first, last] = topology.SlotsOf(theirs.vnode);
   Stripe& stripe = parts.stripes.OfVnode(theirs.vnode);
   std::lock_guard lock(stripe.mutex());

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "base/check.h"
 #include "repair/anti_entropy.h"
 #include "scatter/stamps.h"
 
@@ -15,6 +16,7 @@ constexpr size_t kSlotComparisonsMax = 16;
 }  // namespace
 
 void VnodeChecks::Check(std::span<const uint32_t> vnodes, Then then, const Turn& turn) {
+  SLOW_CHECK(std::ranges::is_sorted(vnodes));
   if (turn.view->has_single_copies()) return then(true, turn);
   if (!std::ranges::equal(vnodes, wanted_)) {
     std::vector<uint32_t> both;
@@ -26,6 +28,7 @@ void VnodeChecks::Check(std::span<const uint32_t> vnodes, Then then, const Turn&
 }
 
 void VnodeChecks::Begin(const Turn& turn) {
+  CHECK(round_ == nullptr);
   round_ = std::make_unique<Round>();
   round_->waiting = std::exchange(waiting_, {});
   round_->indexes = parts_.indexes.Current();
@@ -142,6 +145,7 @@ void VnodeChecks::Confirm(Vnode& vnode, Peer peer, const Turn& turn) {
   vnode.confirmed.push_back(peer);
   if (!vnode.expected.Has(peer)) vnode.expected.push_back(peer);
   vnode.has_majority = turn.view->ReplicasOf(vnode.number).IsMajority(vnode.confirmed);
+  CHECK(round_->lacking > 0);
   if (vnode.has_majority) --round_->lacking;
 }
 
@@ -229,6 +233,8 @@ void VnodeChecks::OnTick(const Turn& turn) {
 }
 
 void VnodeChecks::End(bool is_confirmed, const Turn& turn) {
+  CHECK(round_ != nullptr);
+  SLOW_CHECK(!is_confirmed || std::ranges::all_of(round_->vnodes, &Vnode::has_majority));
   const std::vector<Then> waiting = std::move(std::exchange(round_, nullptr)->waiting);
   for (const Then& then : waiting) then(is_confirmed, turn);
   if (round_ == nullptr && !waiting_.empty()) Begin(turn);

@@ -28,7 +28,7 @@ FlushWatermarks::FlushedUpTo FlushWatermarks::Flush(uint16_t dbs, uint64_t time,
   }
   if (behind.empty()) return result;
   result.has_risen = true;
-  std::vector<std::unique_lock<std::mutex>> locks;
+  std::vector<std::unique_lock<Stripe::Mutex>> locks;
   Stripes& stripes = deps_.stripes;
   locks.reserve(stripes.size());
   for (uint32_t i = 0; i < stripes.size(); ++i) locks.emplace_back(stripes[i].mutex());

@@ -24,7 +24,7 @@ class StripeLocks {
   }
 
  private:
-  absl::InlinedVector<std::unique_lock<std::mutex>, 16> locks_;
+  absl::InlinedVector<std::unique_lock<Stripe::Mutex>, 16> locks_;
 };
 
 }  // namespace kindred

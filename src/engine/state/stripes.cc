@@ -74,7 +74,7 @@ std::vector<Counts::Number> Stripes::CountKeys(const Topology& topology,
     if (vnode < wanted.size()) wanted[vnode] = true;
   }
   // Until all are counted, as a transaction writes in several at once.
-  std::vector<std::unique_lock<std::mutex>> locks;
+  std::vector<std::unique_lock<Stripe::Mutex>> locks;
   locks.reserve(size_);
   for (auto& stripe : stripes_) {
     locks.emplace_back(stripe->mutex());
@@ -105,7 +105,7 @@ void Stripes::SetAlone(bool is_alone) {
 void Stripes::KnowThatAllIsEmpty(const Topology& topology) {
   const uint64_t sequence = store_.last_sequence();
   if (store_.durable() < sequence || !HasNoRecords(store_)) return;
-  std::vector<std::unique_lock<std::mutex>> locks;
+  std::vector<std::unique_lock<Stripe::Mutex>> locks;
   locks.reserve(size_);
   for (auto& stripe : stripes_) locks.emplace_back(stripe->mutex());
   if (store_.last_sequence() != sequence) return;  // a client has written something

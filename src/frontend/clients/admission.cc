@@ -12,6 +12,12 @@ constexpr uint64_t kFloorWindowMs = 1000;
 
 }  // namespace
 
+bool Admission::IsIdle() const {
+  return running_.empty() && std::ranges::all_of(queues_, [](const Queue& queue) {
+           return queue.in_flight == 0 && queue.waiters.empty();
+         });
+}
+
 bool Admission::Admit(uint64_t connection, const Ticket& ticket) {
   Queue& queue = QueueOf(ticket);
   const bool is_next = queue.waiters.empty() || (connection == served_ && turn_left_ > 0);

@@ -43,6 +43,8 @@ class Admission {
 
   // Admit would say yes to anything.
   bool IsOpen() const { return IsOpen(queues_[0]) && IsOpen(queues_[1]); }
+  // No ticket is out, and no connection waits.
+  bool IsIdle() const;
   // False: the connection has to wait for its turn, and then ask again.
   bool Admit(uint64_t connection, const Ticket& ticket);
   // Gives turns while there is room, and `run` returns true.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/excused.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -119,6 +120,13 @@ GuardResult Guard(Stripe& stripe, std::span<CachedRecord* const> entries, uint32
             refusal->after,
             {},
             std::make_unique<Nack>(std::move(refusal->message.Get<Nack>()))};
+  }
+  // Rule 3 of primary/primary.h, for every key of what is taken.
+  for (size_t i = 0; i < entries.size(); ++i) {
+    const Guarded::Item& item = guarded.items[i];
+    SLOW_CHECK(stripe.grants().Of(vnode).Allows(item.dot.actor, item.dot.time) ||
+               Excused(rules.grants));
+    SLOW_CHECK(item.base.CoversAll(entries[i]->record.context) || Excused(rules.guard));
   }
   if (guarded.IsKeptAside()) {
     stripe.Keep(entries, std::make_shared<const Guarded>(std::move(guarded)), patches);

@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
+#include "base/checked_mutex.h"
 #include "cache/record_cache.h"
 #include "causal/record.h"
 #include "merkle/slot_digests.h"
@@ -46,7 +47,8 @@ class Stripe {
   // All of them outlive the stripe.
   Stripe(Store& store, CacheBudget& budget, ExpiryColumn& expiry_column);
 
-  std::mutex& mutex() { return mutex_; }
+  using Mutex = CheckedMutex<Stripe>;
+  Mutex& mutex() const { return mutex_; }
 
   // The entry of a record key; made from the store where that needs no I/O. Null: the record has to
   // be loaded. The pointer is good until the next look-up, longer while it is pinned.
@@ -242,7 +244,7 @@ class Stripe {
   // all of them.
   void Normalize(CachedRecord& entry);
 
-  std::mutex mutex_;
+  mutable Mutex mutex_;
   Store& store_;
   ExpiryColumn& expiry_column_;
   RecordCache cache_;
