@@ -250,6 +250,10 @@ void TestNode::Flush(Loop& loop, uint64_t now_ms) {
                        Gated{Gated::What::kAnswer, answer.link, {}, std::move(answer.message)});
   }
   for (Outbox::Reply& reply : out.replies) {
+    if (on_unclaimed_reply && !loop.done.contains(reply.request)) {
+      on_unclaimed_reply(reply);
+      continue;
+    }
     loop.gated.emplace(reply.after,
                        Gated{Gated::What::kReply, reply.request, std::move(reply.bytes), {}});
   }

@@ -86,6 +86,8 @@ class TestNode {
 
   // Sees what is published to the clients of this node.
   std::function<void(const Publish&)> on_publish;
+  // For real sessions: gets the replies that no Done waits for, before they are durable.
+  std::function<void(const Outbox::Reply&)> on_unclaimed_reply;
 
   Node& node(uint32_t loop = 0) { return *loops_[loop].node; }
   size_t pending() const;  // of all loops

@@ -83,6 +83,7 @@ TestNode::Outside SmallCluster::OutsideOf(size_t index, const Options& options) 
 }
 
 void SmallCluster::Send(Flying message) {
+  if (is_lost_ && is_lost_(message)) return observer_(message, true);
   const Link& link =
       links_[message.opener][message.from == message.opener ? message.to : message.from];
   if (link.up && link.number == message.link) {

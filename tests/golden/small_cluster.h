@@ -66,6 +66,8 @@ class SmallCluster {
   // Delivers, or loses, those messages that are on their way from one node to another now.
   void Deliver(size_t from, size_t to);
   void Lose(size_t from, size_t to);
+  // From now on such messages are lost as they are sent; null: none is.
+  void LoseIf(std::function<bool(const Flying&)> is_lost) { is_lost_ = std::move(is_lost); }
   // Messages on this lane stay on their way, until another is named.
   void HoldLane(std::optional<uint32_t> lane) { held_lane_ = lane; }
   // One tick of every running node, and what comes of it.
@@ -120,6 +122,7 @@ class SmallCluster {
   std::array<bool, kNodes> wants_load_{};
   std::deque<Flying> flying_;
   std::optional<uint32_t> held_lane_;
+  std::function<bool(const Flying&)> is_lost_;
 };
 
 }  // namespace kindred

@@ -12,6 +12,7 @@
 #include "replica/stored_entries.h"
 #include "store/keys.h"
 #include "tests/sim/operator.h"
+#include "tests/sim/rest.h"
 #include "tests/sim/sabotage.h"
 #include "tests/sim/world.h"
 
@@ -138,7 +139,8 @@ std::string RunExpiries(uint64_t seed, Trouble trouble, const Rules& rules, size
   world.Heal();
   world.RunUntil(world.now_us() + 3'500'000);
   *expired += keys.expired();
-  return keys.Wrong(trouble == Trouble::kCrashes);
+  const std::string wrong = keys.Wrong(trouble == Trouble::kCrashes);
+  return wrong.empty() ? AwaitRest(world) : wrong;
 }
 
 void ExpectEachHeardOnce(Trouble trouble, uint64_t seeds) {

@@ -10,6 +10,7 @@
 #include "replica/stored_entries.h"
 #include "request/locate.h"
 #include "tests/sim/lincheck.h"
+#include "tests/sim/rest.h"
 #include "tests/sim/workload.h"
 
 namespace kindred {
@@ -269,6 +270,7 @@ RunResult RunSeed(uint64_t seed, const WorldOptions& options) {
         workload.open() == 0 ? std::string() : "a request was never answered"}) {
     if (!wrong.empty() && result.violation.empty()) result.violation = wrong;
   }
+  if (result.violation.empty()) result.violation = AwaitRest(world);
   return result;
 }
 

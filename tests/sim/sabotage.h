@@ -9,7 +9,7 @@
 #include <iostream>
 #include <string>
 
-#include "request/settings.h"
+#include "request/rules.h"
 
 namespace kindred {
 

@@ -9,6 +9,7 @@
 #include "indexing/indexes.h"
 #include "message/search_messages.h"
 #include "tests/sim/operator.h"
+#include "tests/sim/rest.h"
 #include "tests/sim/sabotage.h"
 #include "tests/sim/searches.h"
 #include "tests/sim/swarm.h"
@@ -43,7 +44,7 @@ std::string RunSearches(uint64_t seed, const Rules& rules, size_t* answered_in_f
   world.RunUntil(2'000'000);
   *answered_in_faults += searches.answered();
   searches.Finish();
-  return searches.wrong();
+  return searches.wrong().empty() ? AwaitRest(world) : searches.wrong();
 }
 
 TEST(Search, FindsEveryAcknowledgedWriteAndNoneThatIsLost) {

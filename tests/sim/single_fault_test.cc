@@ -9,6 +9,7 @@
 
 #include "clients/admission.h"
 #include "tests/sim/exact_clients.h"
+#include "tests/sim/rest.h"
 #include "tests/sim/sabotage.h"
 
 namespace kindred {
@@ -53,7 +54,8 @@ std::string LiveThrough(Fault fault, uint64_t seed, const Rules& rules = {}) {
   world.set_message_us(0);
   world.StartNode(last);
   world.RunUntil(world.now_us() + 600'000);
-  return clients.Finish();
+  const std::string wrong = clients.Finish();
+  return wrong.empty() ? AwaitRest(world) : wrong;
 }
 
 void ExpectNoErrorFrom(Fault fault) {
