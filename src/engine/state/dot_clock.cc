@@ -54,7 +54,7 @@ void DotClock::Settle(uint64_t time, bool decided, uint64_t after) {
   auto& exceptions = own_.exceptions;
   exceptions.insert(std::upper_bound(exceptions.begin(), exceptions.end(), time), time);
   if (exceptions.size() > kExceptionsMax) {
-    own_.from = exceptions.front() + 1;
+    own_.from = std::max(own_.from, exceptions.front() + 1);
     exceptions.erase(exceptions.begin());
   }
 }

@@ -136,6 +136,14 @@ TEST_F(DotClockTest, WhenTooManyAreExceptionsAllThatIsOlderIsUndecided) {
   EXPECT_LE(clock_.decided(0).exceptions.size(), 128u);
 }
 
+TEST_F(DotClockTest, ForgottenExceptionsStayUndecidedWhenAnOlderWriteIsGivenUp) {
+  const uint64_t oldest = NameGuarded(), lost = NameGuarded();
+  clock_.Settle(lost, false, 0);
+  for (int i = 0; i < 200; ++i) clock_.Settle(NameGuarded(), false, 0);
+  clock_.Settle(oldest, false, 0);
+  EXPECT_FALSE(IsDecided(lost));
+}
+
 TEST_F(DotClockTest, LearnsWhatOthersHaveDecided) {
   const Dot dot{kOther, kNow};
   EXPECT_FALSE(clock_.IsDecided(dot, 0)) << "nothing is known of it";
