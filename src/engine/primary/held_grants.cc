@@ -283,6 +283,7 @@ void HeldGrants::Ask(const std::vector<uint32_t>& vnodes, const Turn& turn) {
 }
 
 void HeldGrants::OnPrepared(Peer from, const Prepared& prepared, const Turn& turn) {
+  if (prepared.id == 0) return;  // it would match every vnode that is not being asked for
   for (const Prepared::Item& item : prepared.items) {
     Held* const asked = Find(item.vnode);
     if (asked == nullptr || asked->round != prepared.id) continue;

@@ -230,7 +230,8 @@ void Router::OnForwarded(Forwarded&& forwarded, const Failure& failure, const Tu
   // Any attempt's answer will do for a read, too. One that takes long would never get the last
   // one's.
   const bool only_reads = !route->job.how.writes || route->if_unknown == IfUnknown::kRepeat;
-  const bool is_final = result.is_recorded || (only_reads && result.outcome == Outcome::kDone);
+  const bool is_final =
+      (result.is_recorded && !is_back) || (only_reads && result.outcome == Outcome::kDone);
   if (is_final || (route->place == JobPlace::kForwarded && is_latest)) {
     route->is_for_peer ? End(*route, std::move(result), turn)
                        : OnRan(*route, std::move(result), turn);

@@ -73,6 +73,18 @@ TEST_F(HeldGrantsTest, NothingIsWrittenBeforeAMajorityHasGranted) {
   EXPECT_EQ(Sent<Ask>().size(), 2u) << "with our own that makes a majority";
 }
 
+TEST_F(HeldGrantsTest, AnAnswerThatNamesNoRoundIsIgnored) {
+  StartSet(keys_[0]);
+  const auto asked = Sent<Prepare>();
+  ASSERT_EQ(asked.size(), 2u);
+  Answer(asked[0].first, Granted(asked[0].second));
+  EXPECT_EQ(Sent<Ask>().size(), 2u);
+  Prepared stray = Granted(asked[1].second);
+  stray.id = 0;
+  Answer(asked[1].first, stray);
+  EXPECT_TRUE(Sent<Ask>().empty());
+}
+
 TEST_F(HeldGrantsTest, PeersThatTakeLongerThanAQuestionWaitsAreHeardInTheEnd) {
   StartSet(keys_[0]);
   std::vector<std::pair<uint64_t, std::pair<Peer, Prepared>>> answers;  // and when they arrive
