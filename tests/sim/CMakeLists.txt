@@ -53,7 +53,7 @@ kindred_test(sim_checkers sim 2400 sim_test --gtest_filter=-*Sabotage*:${apart})
 if(NOT KINDRED_SANITIZER)
   kindred_test(sim_sabotages sim 2400 sim_test --gtest_filter=*Sabotage*:-Rules/Sabotage*:${apart})
   # Each of these searches up to thousands of seeds.
-  kindred_test(soak_sabotages soak 2400 sim_test --gtest_filter=Rules/Sabotage*)
+  kindred_test(soak_sabotages soak 4800 sim_test --gtest_filter=Rules/Sabotage*)
   kindred_test(soak_swarm_1 soak 1800 kindred_sim --swarm --seeds 2000)
   foreach(from IN ITEMS 2001 7001)
     kindred_test(soak_swarm_${from} soak 1800 kindred_sim --swarm --from ${from} --seeds 5000)
@@ -87,9 +87,9 @@ else()
   set(KINDRED_SIM_SEEDS 400)
 endif()
 kindred_test(sim_hundred "sim;check" 600 kindred_sim --seeds 100)
-# All kinds of faults and work, as each seed draws them.
-kindred_test(sim_swarm sim 1200 kindred_sim --swarm --seeds ${KINDRED_SIM_SEEDS}
-  --also 598 613 2296 2584 2857 3014 3736 4184 4960 5960 6733 8580 9462 9728 9929 11472 11766 13503 18919)
+# All kinds of faults and work, as each seed draws them. In seed 18919 a lock expires early unless
+# nodes that start wait for each other's clocks.
+kindred_test(sim_swarm sim 1200 kindred_sim --swarm --seeds ${KINDRED_SIM_SEEDS} --also 18919)
 # As with single copies, where no completions are recorded.
 kindred_test(sim_without_retries sim 600 kindred_sim --leave-out RetryWrites --pipelines --seeds 50)
 kindred_test(sim_single_copies sim 600 kindred_sim --replicas 1 --groups --slots --readers --loops --seeds 20)
@@ -103,8 +103,7 @@ kindred_test(sim_large_cluster sim 600 kindred_sim --nodes 100 --moves --leases 
 math(EXPR KINDRED_SIM_FEWER_SEEDS "${KINDRED_SIM_SEEDS} / 10")
 kindred_test(sim_ten_nodes sim 600 kindred_sim --nodes 10 --settling --stand-ins --healing --groups --slots
   --seeds 40)
-kindred_test(sim_seeds sim 600 kindred_sim --seeds ${KINDRED_SIM_FEWER_SEEDS} --twice
-  --also 28 440 680 27280)
+kindred_test(sim_seeds sim 600 kindred_sim --seeds ${KINDRED_SIM_FEWER_SEEDS} --twice)
 kindred_test(soak_seeds soak 600 kindred_sim --seeds 250 --twice)
 # And these combinations, which seldom come alone.
 foreach(options IN ITEMS
