@@ -65,7 +65,8 @@ class LogAhead : public rocksdb::FSWritableFileOwnerWrapper {
   IOStatus Written(size_t bytes, IOStatus status) {
     if (status.ok()) {
       size_ += bytes;
-      if (size_ > ahead_) WriteAhead();
+      mean_write_bytes_ = (7 * mean_write_bytes_ + bytes) / 8;
+      if (size_ > ahead_ && mean_write_bytes_ < kLargeLogWriteBytes) WriteAhead();
     }
     return status;
   }
@@ -84,8 +85,9 @@ class LogAhead : public rocksdb::FSWritableFileOwnerWrapper {
   }
 
   int descriptor_;
-  uint64_t size_ = 0;   // of what was written
-  uint64_t ahead_ = 0;  // up to here the file is there
+  uint64_t size_ = 0;              // of what was written
+  uint64_t ahead_ = 0;             // up to here the file is there
+  uint64_t mean_write_bytes_ = 0;  // of late
 };
 
 // Replaces the fragment types that Kindred never writes by one that means nothing to RocksDB.

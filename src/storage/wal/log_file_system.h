@@ -24,9 +24,12 @@
 
 namespace kindred {
 
-// Zeros are written up to the next multiple of this. A log's size is one, too, so that it never
-// ends within a block of RocksDB's (32 KiB).
+// Zeros are written up to the next multiple of this. So they never
+// end within a block of RocksDB's (32 KiB).
 inline constexpr size_t kLogAheadBytes = size_t{256} << 10;
+// The zeros double the bytes that reach the device. While writes are this large on average, that
+// costs more than it saves, and the log just grows.
+inline constexpr size_t kLargeLogWriteBytes = size_t{32} << 10;
 
 // With and without the zeros. Both live as long as the process.
 rocksdb::Env* LogAheadEnv();

@@ -59,6 +59,18 @@ TEST(LogFileSystem, ALogIsZerosBehindWhatWasWritten) {
   EXPECT_GT(fs::file_size(log), 1'000'000u);
 }
 
+TEST(LogFileSystem, LargeWritesGetNoZerosUntilSmallOnesFollow) {
+  TemporaryDirectory directory;
+  auto store = OpenAndStart(directory / "data");
+  const std::string log = LogIn(directory / "data");
+  for (int i = 0; i < 12; ++i) CommitNow(*store, PutBatch("large", std::string(100'000, 'v')));
+  EXPECT_EQ(fs::file_size(log), EndOf(BytesOf(log)));
+  for (int i = 0; i < 12; ++i) CommitNow(*store, PutBatch("small", std::to_string(i)));
+  EXPECT_EQ(fs::file_size(log) % kLogAheadBytes, 0u);
+  CopyAll(directory / "data", directory / "crashed");
+  EXPECT_EQ(ValueOf(*OpenAndStart(directory / "crashed"), "small"), "11");
+}
+
 TEST(LogFileSystem, OneWriteMayBeLargerThanWhatWasThere) {
   TemporaryDirectory directory;
   auto store = OpenAndStart(directory / "data");
