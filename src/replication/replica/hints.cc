@@ -108,6 +108,7 @@ void Hints::Add(const std::string& target, const std::string& key, Kept next, Ba
   if (of != by_target_.end()) {
     const auto before = of->second.hints.find(key);
     if (before != of->second.hints.end()) {
+      batch->dead.hints += before->second.bytes;
       next.record = Merge(before->second.record, next.record);
       next.since_ms = std::min(next.since_ms, before->second.since_ms);
       next.is_only_copy = next.is_only_copy || before->second.is_only_copy;
@@ -185,6 +186,7 @@ std::optional<Hints::Due> Hints::Next(std::string_view target, std::string_view 
 Hints::ByKey::iterator Hints::Remove(ByTarget::iterator target, ByKey::iterator hint,
                                      Batch* batch) {
   batch->Delete(Column::kHints, target->first + hint->first);
+  batch->dead.hints += hint->second.bytes;
   bytes_ -= hint->second.bytes;
   target->second.bytes -= hint->second.bytes;
   count_.fetch_sub(1, std::memory_order_release);

@@ -20,12 +20,17 @@
 namespace kindred {
 namespace {
 
-void PutRecord(std::string_view key, const Record& record, Batch* batch) {
+// An estimate.
+size_t EncodedBytesOf(const Record& record) {
   constexpr size_t kVersionHeadBytes = 48;
   size_t bytes = record.context.size() * sizeof(Dot);
   for (const Version& version : record.versions)
     bytes += kVersionHeadBytes + version.payload.size();
-  batch->PutEncoded(Column::kRecords, key, bytes, [&record](std::string* value) {
+  return bytes;
+}
+
+void PutRecord(std::string_view key, const Record& record, Batch* batch) {
+  batch->PutEncoded(Column::kRecords, key, EncodedBytesOf(record), [&record](std::string* value) {
     ByteWriter out(value);
     record.Encode(out);
   });
@@ -214,11 +219,13 @@ void Stripe::AddTo(Batch* batch, CachedRecord& entry, const Record& after, const
   LogWhole(key, batch);
   if (after.empty() || (is_alone_ && IsDead(after))) {
     batch->Delete(Column::kRecords, key);
+    batch->dead.ReplaceRecord(EncodedBytesOf(before), 0);
   } else if (auto patch = entry.is_as_stored ? PatchBetween(before, after, delta) : std::nullopt) {
     if (delta != nullptr) RaiseFormat(kFormatOfRedis8, batch);
     batch->Patch(key, *std::move(patch));
   } else {
     PutRecord(key, after, batch);
+    batch->dead.ReplaceRecord(EncodedBytesOf(before), EncodedBytesOf(after));
   }
   entry.is_as_stored = true;
   loads_.OnChange(key);
@@ -654,6 +661,7 @@ void Stripe::DropFlushed(uint64_t as_of, std::span<const Entry* const> stored) {
     expiry_column_.OnChange(each->key, dead, Record(), &batch);
     LogWhole(each->key, &batch);
     batch.Delete(Column::kRecords, each->key);
+    batch.dead.ReplaceRecord(each->value.size(), 0);
     ++entry->pins;
     entries.push_back(entry);
   }

@@ -26,6 +26,7 @@ using Clock = std::chrono::steady_clock;
 
 constexpr auto kSyncEvery = std::chrono::seconds(1);
 constexpr auto kRetryEvery = std::chrono::milliseconds(100);
+constexpr auto kPressureEvery = std::chrono::milliseconds(50);
 // So long does a thread that is to stop hope for a failing disk.
 constexpr int kRetriesWhenStopping = 10;
 // A buffer that one huge commit has blown up is not kept.
@@ -49,6 +50,15 @@ bool ChangesMeta(const PendingCommit& commit) {
     }
   }
   return false;
+}
+
+DeadBytes DeadBytesOf(const PendingCommit& commit) {
+  DeadBytes dead;
+  for (const Batch& batch : commit.batches) {
+    dead.records += batch.dead.records;
+    dead.hints += batch.dead.hints;
+  }
+  return dead;
 }
 
 bool IsInAny(std::span<const Batch::Change> ranges, const Batch::Change& change) {
@@ -118,10 +128,11 @@ rocksdb::WriteBatch Join(const std::vector<rocksdb::WriteBatch>& batches) {
 
 }  // namespace
 
-CommitThread::CommitThread(Database& database, StoredKeys& stored_keys,
+CommitThread::CommitThread(Database& database, StoredKeys& stored_keys, Reclaimer& reclaimer,
                            const RocksSettings& settings, SummaryLogs logs)
     : database_(database),
       stored_keys_(stored_keys),
+      reclaimer_(reclaimer),
       settings_(settings),
       queue_(settings.queue_bytes_max),
       logs_(std::move(logs)) {}
@@ -167,9 +178,15 @@ void CommitThread::Run() {
 bool CommitThread::CommitOnce() {
   // Also when there is nothing to write: whoever wants to write next should find the disk well.
   if (!database_.failure().ok() && !TryUntilDone(rocksdb::Status::OK)) return false;
-  PendingCommit commit = queue_.Take(sync_due_);
-  if (commit.batches.empty()) return true;
+  PendingCommit commit =
+      queue_.Take(throttle_.bytes_per_s() == 0 ? sync_due_ : std::min(sync_due_, pressure_due_));
+  if (commit.batches.empty()) {
+    Throttle(0);
+    return true;
+  }
+  const DeadBytes dead = DeadBytesOf(commit);
   BuildBatch(commit);
+  const size_t written_bytes = batch_.GetDataSize();
   bool sync = settings_.fsync == AppendFsync::kAlways || ChangesMeta(commit);
   if (commit.bytes > kBatchBytesKept) commit.batches.clear();  // before RocksDB makes a third copy
   const TimePoint begun = Clock::now();
@@ -181,12 +198,28 @@ bool CommitThread::CommitOnce() {
   gathering_ = sync ? NextGathering(commit.writers, queue_.waiting(), took) : Gathering();
   gathering_since_ = begun;
   stored_keys_.OnWritten(written_keys_);
+  reclaimer_.Report(dead);
   freezes_.WaitUntilNone();  // a snapshot that is taken after this has the commit
   Announce(commit.last_sequence);
   queue_.Done(commit);
   if (expiry_ranges_ >= kExpiryRangesMax && database_.TryFlush(Column::kExpiry)) expiry_ranges_ = 0;
   if (commit.bytes > kBatchBytesKept) batch_ = rocksdb::WriteBatch();
+  Throttle(written_bytes);
   return true;
+}
+
+void CommitThread::Throttle(size_t written_bytes) {
+  const TimePoint now = Clock::now();
+  unmeasured_bytes_ += written_bytes;
+  if (now >= pressure_due_ || unmeasured_bytes_ >= settings_.memtable_bytes / 32) {
+    pressure_due_ = now + kPressureEvery;
+    unmeasured_bytes_ = 0;
+    const double pressure = std::max(database_.Pressure(), reclaimer_.pressure());
+    throttle_.SetPressure(pressure);
+    database_.pace().set_throttled(pressure > 0);
+  }
+  const auto wait = throttle_.ChargeCommit(written_bytes, now);
+  if (wait > Clock::duration()) queue_.WaitForClose(now + wait);
 }
 
 void CommitThread::BuildBatch(const PendingCommit& commit) {

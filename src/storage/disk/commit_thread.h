@@ -41,9 +41,11 @@
 #include "disk/freezes.h"
 #include "disk/gathering.h"
 #include "disk/mending.h"
+#include "disk/reclaimer.h"
 #include "disk/stored_keys.h"
 #include "disk/summary_log.h"
 #include "rocks/rocks_options.h"
+#include "rocks/write_throttle.h"
 #include "store/store.h"
 
 namespace kindred {
@@ -60,9 +62,9 @@ struct CommitListeners {
 
 class CommitThread {
  public:
-  // `database` outlives the thread.
-  CommitThread(Database& database, StoredKeys& stored_keys, const RocksSettings& settings,
-               SummaryLogs logs);
+  // The first three outlive the thread.
+  CommitThread(Database& database, StoredKeys& stored_keys, Reclaimer& reclaimer,
+               const RocksSettings& settings, SummaryLogs logs);
   ~CommitThread() { Stop(); }
 
   void Start(CommitListeners listeners);
@@ -76,6 +78,7 @@ class CommitThread {
   bool WaitDurable(uint64_t sequence, std::chrono::milliseconds timeout);
 
   Freezes& freezes() { return freezes_; }
+  WriteThrottle& throttle() { return throttle_; }
 
   bool healthy() const { return healthy_.load(std::memory_order_acquire); }
   // It is not, and will not be: RocksDB has met a damaged file.
@@ -94,6 +97,7 @@ class CommitThread {
   bool TryUntilDone(const std::function<rocksdb::Status()>& step);
   rocksdb::Status CheckReserve() const;
   void NoteWritten(bool sync);
+  void Throttle(size_t written_bytes);
   void SyncIfDue();
   rocksdb::Status Mend();
   rocksdb::Status WriteUnsynced();
@@ -103,9 +107,11 @@ class CommitThread {
 
   Database& database_;
   StoredKeys& stored_keys_;
+  Reclaimer& reclaimer_;
   const RocksSettings settings_;
   CommitQueue queue_;
   Freezes freezes_;
+  WriteThrottle throttle_;
   std::atomic<uint64_t> durable_{0};
   std::atomic<bool> healthy_{true};
   std::atomic<bool> is_damaged_{false};
@@ -128,6 +134,8 @@ class CommitThread {
   bool all_synced_ = true;
   std::vector<rocksdb::WriteBatch> unsynced_;  // what was announced and is to be synced in a while
   size_t unsynced_bytes_ = 0;
+  TimePoint pressure_due_{};     // when the pressure is measured again,
+  size_t unmeasured_bytes_ = 0;  // unless much is written before
   Mending mending_;
   bool called_bad_ = false;  // in what was last said of the disk
 

@@ -1,9 +1,14 @@
 #include "disk/database.h"
 
+#include <rocksdb/convenience.h>
+
+#include <algorithm>
 #include <mutex>
 #include <utility>
 
 #include "disk/reserve.h"
+#include "rocks/properties.h"
+#include "rocks/write_throttle.h"
 
 namespace kindred {
 
@@ -30,6 +35,8 @@ absl::Status Database::OpenNow() {
   open_ = *std::move(opened);
   shape_ = LevelShape::For(0, settings_.memtable_bytes);
   is_dense_ = true;
+  is_closing_ = false;
+  if (!is_read_only()) FitLevels();
   return absl::OkStatus();
 }
 
@@ -37,17 +44,16 @@ absl::Status Database::OpenNow() {
 void Database::FitLevels() {
   unfitted_bytes_ = 0;
   rocksdb::ColumnFamilyHandle* const records = HandleOf(Column::kRecords);
-  uint64_t bytes = 0;
-  if (!open_.db->GetIntProperty(records, rocksdb::DB::Properties::kLiveSstFilesSize, &bytes))
-    return;
-  const LevelShape shape = LevelShape::For(bytes, settings_.memtable_bytes);
+  const ColumnBytes bytes = ColumnBytes::Of(*open_.db, records);
+  const LevelShape shape = LevelShape::For(bytes.tables, settings_.memtable_bytes, bytes.blobs);
   if (shape == shape_ || !open_.db->SetOptions(records, shape.AsOptions()).ok()) return;
   shape_ = shape;
   open_.pace->set_memtable_bytes(shape.memtable_bytes);
 }
 
+// Beside blobs, tables take little space and are rewritten often.
 void Database::FitCompression() {
-  const bool dense = open_.compression->prefers_dense();
+  const bool dense = !shape_.is_for_blobs && open_.compression->prefers_dense();
   if (dense != is_dense_ &&
       open_.db->SetOptions(HandleOf(Column::kRecords), LastLevelCompression(dense)).ok())
     is_dense_ = dense;
@@ -71,6 +77,11 @@ void Database::ReleaseSnapshot(uint64_t name) {
   Read(Column::kRecords, release).PermitUncheckedError();
 }
 
+bool Database::has_snapshots() const {
+  std::lock_guard lock(snapshots_mutex_);
+  return !snapshots_.empty();
+}
+
 std::shared_ptr<rocksdb::ManagedSnapshot> Database::FindSnapshot(uint64_t name) const {
   std::lock_guard lock(snapshots_mutex_);
   const auto found = snapshots_.find(name);
@@ -78,12 +89,14 @@ std::shared_ptr<rocksdb::ManagedSnapshot> Database::FindSnapshot(uint64_t name) 
 }
 
 rocksdb::Status Database::Write(const rocksdb::WriteOptions& options, rocksdb::WriteBatch* batch) {
+  std::lock_guard lock(log_mutex_);
   rocksdb::Status status = failure();
   if (!status.ok()) return status;
   status = open_.db->Write(options, batch);
   open_.errors->Note(status);
   unfitted_bytes_ += batch->GetDataSize();
-  if (status.ok() && unfitted_bytes_ >= kFitEveryBytes) {
+  if (status.ok() &&
+      unfitted_bytes_ >= std::min<uint64_t>(kFitEveryBytes, settings_.memtable_bytes)) {
     FitLevels();
     FitCompression();
   }
@@ -91,6 +104,7 @@ rocksdb::Status Database::Write(const rocksdb::WriteOptions& options, rocksdb::W
 }
 
 rocksdb::Status Database::SyncLog() {
+  std::lock_guard lock(log_mutex_);
   rocksdb::Status status = failure();
   if (!status.ok()) return status;
   status = open_.db->SyncWAL();
@@ -99,8 +113,9 @@ rocksdb::Status Database::SyncLog() {
 }
 
 bool Database::TryFlush(Column column) {
+  std::lock_guard lock(log_mutex_);
   uint64_t waiting = 0;
-  if (!failure().ok() ||
+  if (is_closing_ || !failure().ok() ||
       !open_.db->GetIntProperty(HandleOf(column), rocksdb::DB::Properties::kNumImmutableMemTable,
                                 &waiting) ||
       waiting > 0)
@@ -109,8 +124,18 @@ bool Database::TryFlush(Column column) {
   options.wait = false;
   options.allow_write_stall = true;  // or it would wait
   const rocksdb::Status status = open_.db->Flush(options, HandleOf(column));
-  open_.errors->Note(status);
+  if (!status.IsTryAgain()) open_.errors->Note(status);  // TryAgain: writes are stalled
   return status.ok();
+}
+
+double Database::Pressure() {
+  double pressure = 0;
+  for (rocksdb::ColumnFamilyHandle* column : open_.handles) {
+    const uint64_t memtable_bytes =
+        column == HandleOf(Column::kRecords) ? shape_.memtable_bytes : kSmallMemtableBytes;
+    pressure = std::max(pressure, CompactionPressure(*open_.db, column, memtable_bytes));
+  }
+  return pressure;
 }
 
 void Database::OnFailure(std::function<void()> on_failure) {
@@ -128,6 +153,7 @@ absl::Status Database::Reopen() {
   // A full disk may be full of what RocksDB was writing. It is opened to be read, once, which
   // removes that.
   if (!disk.ok() && !failure().IsNoSpace()) return disk;
+  BeginClosing();
   reopening_.store(true, std::memory_order_release);
   std::unique_lock lock(mutex_);
   snapshots_.clear();
@@ -136,6 +162,12 @@ absl::Status Database::Reopen() {
   reopening_.store(false, std::memory_order_release);
   if (status.ok() && !failure().ok()) status = absl::UnavailableError(failure().ToString());
   return status;
+}
+
+void Database::BeginClosing() {
+  std::lock_guard lock(log_mutex_);
+  is_closing_ = true;
+  if (open_.db != nullptr) rocksdb::CancelAllBackgroundWork(open_.db.get(), /*wait=*/false);
 }
 
 void Database::Close() {

@@ -11,8 +11,8 @@
 // its logs back into new, synced files, and begin a new log. What was not known to be synced the
 // caller writes again, as the old log's pages may be gone after a failed sync.
 //
-// Threads: Read from any; all else from the one that writes, and from the owner before it starts
-// and after it has ended. Blocks on the disk.
+// Threads: Read from any, and within a Read also TryFlush and the const methods; all else from the
+// one that writes, and from the owner before it starts and after it has ended. Blocks on the disk.
 
 #include <rocksdb/db.h>
 #include <rocksdb/snapshot.h>
@@ -56,6 +56,7 @@ class Database {
   // Snapshots, by name; from any thread. They go when the database is closed or opened again.
   bool TakeSnapshot(uint64_t name);
   void ReleaseSnapshot(uint64_t name);
+  bool has_snapshots() const;
   // Null: there is none. REQUIRES: it is called, and its result dropped, within a Read
   std::shared_ptr<rocksdb::ManagedSnapshot> FindSnapshot(uint64_t name) const;
 
@@ -63,6 +64,9 @@ class Database {
   rocksdb::Status SyncLog();
   // Begins a flush, unless the column has one waiting: more would stall the writes.
   bool TryFlush(Column column);
+
+  // The highest of any column, as rocks/write_throttle.h takes it.
+  double Pressure();
 
   // The first error since the database was opened, after which it takes no writes; OK: there was
   // none. `on_failure` is called when one comes, on any thread.
@@ -79,7 +83,11 @@ class Database {
   }
   rocksdb::DB* db() const { return open_.db.get(); }
   const std::string& dir() const { return dir_; }
+  BackgroundPace& pace() const { return *open_.pace; }
 
+  // Ends all compactions for good. A long Read has to end soon after.
+  void BeginClosing();
+  bool is_closing() const { return is_closing_; }
   void Close();
 
  private:
@@ -95,6 +103,9 @@ class Database {
   std::mutex on_failure_mutex_;
   std::function<void()> on_failure_;    // guarded by on_failure_mutex_
   std::atomic<bool> reopening_{false};  // keeps readers from holding a Reopen up for ever
+  std::atomic<bool> is_closing_{false};
+  // A flush touches the log, so none may begin between a failed write and the note of its error.
+  std::mutex log_mutex_;
   mutable std::shared_mutex mutex_;
   OpenDatabase open_;  // written under mutex_, by the writing thread
   // Guarded by mutex_, and by snapshots_mutex_ where that is shared.

@@ -151,19 +151,23 @@ RocksStore::RocksStore(std::unique_ptr<Database> database, const RocksSettings& 
     : settings_(settings),
       database_(std::move(database)),
       stored_keys_(*database_, settings.memtable_bytes / 2),
+      reclaimer_(*database_, settings, [this] { return FreeDiskBytes(dir()); }),
       counts_at_open_(logs.counts.summary()),
       digests_at_open_(logs.digests.summary().Known()),
-      commit_thread_(
-          std::make_unique<CommitThread>(*database_, stored_keys_, settings, std::move(logs))) {}
+      commit_thread_(std::make_unique<CommitThread>(*database_, stored_keys_, reclaimer_, settings,
+                                                    std::move(logs))) {}
 
 void RocksStore::Start(CommitListeners listeners) {
   started_.store(true, std::memory_order_release);
   commit_thread_->Start(std::move(listeners));
+  reclaimer_.Start();
 }
 
 void RocksStore::Close() {
   commit_thread_->Stop();
   stored_keys_.Stop();
+  database_->BeginClosing();
+  reclaimer_.Stop();
   database_->Close();
 }
 
@@ -256,6 +260,7 @@ std::vector<std::string> RocksStore::LoadAll(Column column,
 // Deletions leave memory for a file, which is compacted at once if it holds little else
 // (rocks/rocks_options.cc). A log goes when no column needs it any more, so all of them do this.
 void RocksStore::FreeDeleted() {
+  reclaimer_.Suspect();
   const auto flush = [](rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle) {
     rocksdb::FlushOptions options;
     options.wait = false;
@@ -384,9 +389,7 @@ bool RocksStore::cannot_be_read() const {
 
 uint64_t RocksStore::RoomBytes() const {
   const uint64_t free_bytes = FreeDiskBytes(database_->dir());
-  const uint64_t to_open = BytesToOpen(database_->dir(), settings_);
-  const uint64_t need =
-      std::max<uint64_t>(settings_.disk_reserve_bytes, to_open + 2 * LeastFreeBytes(settings_));
+  const uint64_t need = reclaimer_.FreeBytesNeeded();
   if (free_bytes >= need) KeepReserve(database_->dir(), need);
   return free_bytes - std::min(free_bytes, need);
 }

@@ -87,12 +87,15 @@ class RocksStore : public Store {
   bool healthy() const { return commit_thread_->healthy() && !cannot_be_read(); }
   // It is not, as a file holds other bytes than were written.
   bool is_damaged() const;
-  // So much may be written before the disk is full: then there is no more room than deletions need,
-  // and what is in the logs, which has to become tables. Blocks on the disk, and makes its reserve
-  // if there is room again.
+  // So much may be written before the disk is full: then there is no more room than deletions and
+  // the reclaimer need, and what is in the logs, which has to become tables. Blocks on the disk,
+  // and makes its reserve if there is room again.
   uint64_t RoomBytes() const;
   // What it says while it is not healthy; else empty.
   std::string error() const;
+
+  const Reclaimer& reclaimer() const { return reclaimer_; }
+  WriteThrottle& throttle() const { return commit_thread_->throttle(); }
 
   // What it keeps in memory, and how many records were looked up there, and then on the disk.
   struct MemoryFigures {
@@ -125,6 +128,7 @@ class RocksStore : public Store {
   const RocksSettings settings_;
   const std::unique_ptr<Database> database_;
   StoredKeys stored_keys_;
+  Reclaimer reclaimer_;
   const Counts counts_at_open_;
   const std::vector<DigestChange> digests_at_open_;
   std::unique_ptr<CommitThread> commit_thread_;

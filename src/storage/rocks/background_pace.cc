@@ -2,6 +2,9 @@
 
 #include <string>
 #include <thread>
+#include <utility>
+
+#include "rocks/blob_relocation.h"
 
 namespace kindred {
 
@@ -19,16 +22,20 @@ class PacedJob : public rocksdb::CompactionFilter {
   explicit PacedJob(BackgroundPace& pace)
       : pace_(pace), begun_(std::chrono::steady_clock::now()), asked_(begun_) {}
 
-  Decision FilterV2(int, const rocksdb::Slice&, ValueType, const rocksdb::Slice&, std::string*,
-                    std::string*) const override {
+  Decision FilterV2(int, const rocksdb::Slice&, ValueType, const rocksdb::Slice& value,
+                    std::string* new_value, std::string*) const override {
     Step();
-    return Decision::kKeep;
+    if (!std::exchange(relocates_, false)) return Decision::kKeep;
+    new_value->assign(value.data(), value.size());
+    return Decision::kChangeValue;
   }
 
-  // Without this RocksDB would fetch the value from its blob file to show it to FilterV2.
-  Decision FilterBlobByKey(int, const rocksdb::Slice&, std::string*, std::string*) const override {
+  // After kUndetermined, RocksDB fetches the value from its blob file and shows it to FilterV2.
+  Decision FilterBlobByKey(int, const rocksdb::Slice& key, std::string*,
+                           std::string*) const override {
     Step();
-    return Decision::kKeep;
+    relocates_ = relocation_ != nullptr && relocation_->Moves(key.ToStringView());
+    return relocates_ ? Decision::kUndetermined : Decision::kKeep;
   }
 
   const char* Name() const override { return "kindred.PacedJob"; }
@@ -47,6 +54,8 @@ class PacedJob : public rocksdb::CompactionFilter {
   }
 
   BackgroundPace& pace_;
+  const BlobRelocation* const relocation_ = BlobRelocation::Current();
+  mutable bool relocates_ = false;
   mutable uint32_t keys_ = 0;
   mutable bool behind_ = false;
   mutable BackgroundPace::TimePoint begun_;
@@ -77,9 +86,10 @@ bool BackgroundPace::IsBehind() const {
 }
 
 void BackgroundPace::Rest() {
-  if (db_.load(std::memory_order_acquire) == nullptr) return;
+  const double urgency = urgency_;
+  if (db_.load(std::memory_order_acquire) == nullptr || is_throttled_ || urgency >= 1) return;
   rests_.fetch_add(1, std::memory_order_relaxed);
-  std::this_thread::sleep_for(kRest);
+  std::this_thread::sleep_for(kRest * (1 - urgency));
 }
 
 }  // namespace kindred

@@ -13,7 +13,8 @@
 // the machine could then starve a flush (2026-11-23).
 //
 // RocksDB offers no place to rest in but its filter of keys, so that is what this is: a filter that
-// keeps every key. The log's recovery at the start does not pass through it.
+// keeps every key, and also serves rocks/blob_relocation.h. The log's recovery at the start does
+// not pass through it.
 //
 // Threads: any. `Watch(nullptr)` comes before the database is closed.
 
@@ -34,7 +35,7 @@ class BackgroundPace : public rocksdb::CompactionFilterFactory {
   static constexpr auto kWork = std::chrono::microseconds(100);
   static constexpr auto kRest = std::chrono::microseconds(800);
   // Of what is to be compacted, by RocksDB's estimate: about eight files of flushed memtables. Each
-  // look-up goes through all of them, and at 20 RocksDB slows writes down.
+  // look-up goes through all of them.
   static constexpr uint64_t kPendingMemtablesMax = 8;
 
   explicit BackgroundPace(uint64_t memtable_bytes) { set_memtable_bytes(memtable_bytes); }
@@ -43,6 +44,12 @@ class BackgroundPace : public rocksdb::CompactionFilterFactory {
   // Whose background work rests from now on: it tells whether that has fallen behind. Nobody's for
   // nullptr, so that what is left is soon done.
   void Watch(rocksdb::DB* db) { db_.store(db, std::memory_order_release); }
+
+  // From 0 to 1: by how much rests are shortened, as dead bytes pile up.
+  void set_urgency(double urgency) { urgency_ = urgency; }
+  // While writers are slowed down there are no rests.
+  void set_throttled(bool is_throttled) { is_throttled_ = is_throttled; }
+  void Rest();
 
   // How often background work has rested.
   uint64_t rests() const { return rests_.load(std::memory_order_relaxed); }
@@ -58,10 +65,11 @@ class BackgroundPace : public rocksdb::CompactionFilterFactory {
   // Whether a memtable waits for another one's flush, so much is to be compacted that writes will
   // be slowed down before long, or they are.
   bool IsBehind() const;
-  void Rest();
 
   std::atomic<uint64_t> pending_bytes_max_;
   std::atomic<rocksdb::DB*> db_{nullptr};
+  std::atomic<double> urgency_{0};
+  std::atomic<bool> is_throttled_{false};
   std::atomic<uint64_t> rests_{0};
 };
 

@@ -8,6 +8,9 @@
 #include <atomic>
 #include <cerrno>
 #include <chrono>
+#include <filesystem>
+#include <map>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <system_error>
@@ -63,13 +66,47 @@ IOStatus StatusOfErrno(const char* action, const std::string& path) {
 
 }  // namespace
 
+// RocksDB 7.8 keeps a blob file open after it has deleted it, so the file's space would stay in
+// use.
+class OpenBlobFiles {
+ public:
+  void Add(const std::string& path, std::atomic<int>* descriptor) {
+    if (!path.ends_with(".blob")) return;
+    std::lock_guard lock(mutex_);
+    descriptors_.emplace(path, descriptor);
+  }
+
+  void Remove(const std::string& path, const std::atomic<int>* descriptor) {
+    std::lock_guard lock(mutex_);
+    const auto [begin, end] = descriptors_.equal_range(path);
+    const auto found =
+        std::find_if(begin, end, [&](const auto& each) { return each.second == descriptor; });
+    if (found != end) descriptors_.erase(found);
+  }
+
+  // REQUIRES: nobody reads it any more
+  void Close(const std::string& path) {
+    std::lock_guard lock(mutex_);
+    while (const auto open = descriptors_.extract(path)) close(open.mapped()->exchange(-1));
+  }
+
+ private:
+  std::mutex mutex_;
+  std::multimap<std::filesystem::path, std::atomic<int>*> descriptors_;  // guarded by mutex_
+};
+
 // RocksDB's own class hides its descriptor, and a second one would halve the files that can be
 // open.
 class PageCacheFile : public rocksdb::FSRandomAccessFile {
  public:
-  PageCacheFile(std::string path, int descriptor)
-      : path_(std::move(path)), descriptor_(descriptor) {}
-  ~PageCacheFile() override { close(descriptor_); }
+  PageCacheFile(std::string path, int descriptor, std::shared_ptr<OpenBlobFiles> blob_files)
+      : path_(std::move(path)), blob_files_(std::move(blob_files)), descriptor_(descriptor) {
+    blob_files_->Add(path_, &descriptor_);
+  }
+  ~PageCacheFile() override {
+    blob_files_->Remove(path_, &descriptor_);
+    if (descriptor_ >= 0) close(descriptor_);
+  }
 
   IOStatus Read(uint64_t offset, size_t bytes, const IOOptions&, rocksdb::Slice* result,
                 char* scratch, IODebugContext*) const override {
@@ -134,7 +171,8 @@ class PageCacheFile : public rocksdb::FSRandomAccessFile {
   }
 
   const std::string path_;
-  const int descriptor_;
+  const std::shared_ptr<OpenBlobFiles> blob_files_;
+  std::atomic<int> descriptor_;                              // -1: the file is deleted
   mutable std::atomic<int> opening_reads_{kReadsOfOpening};  // that may be left
 };
 
@@ -153,8 +191,14 @@ class PageCacheFileSystem : public rocksdb::FileSystemWrapper {
     if (descriptor < 0) return StatusOfErrno("cannot open ", path);
     // A new access time may wait for the journal. Only the file's owner can turn that off.
     fcntl(descriptor, F_SETFL, O_NOATIME);
-    *file = std::make_unique<PageCacheFile>(path, descriptor);
+    *file = std::make_unique<PageCacheFile>(path, descriptor, blob_files_);
     return IOStatus::OK();
+  }
+
+  IOStatus DeleteFile(const std::string& path, const IOOptions& options,
+                      IODebugContext* debug) override {
+    blob_files_->Close(path);
+    return FileSystemWrapper::DeleteFile(path, options, debug);
   }
 
   // The opening of a blob file begins with this.
@@ -173,6 +217,8 @@ class PageCacheFileSystem : public rocksdb::FileSystemWrapper {
     PauseFor(kPauseForOpening);
     return IOStatus::IOError();
   }
+
+  const std::shared_ptr<OpenBlobFiles> blob_files_ = std::make_shared<OpenBlobFiles>();
 };
 
 PageCacheOnly::PageCacheOnly(OnMiss on_miss) : on_miss_(on_miss) {

@@ -17,14 +17,15 @@
 #include "rocks/ring_memtable.h"
 #include "rocks/rocks_log.h"
 #include "rocks/table_filters.h"
+#include "rocks/write_throttle.h"
 #include "wal/log_file_system.h"
 
 namespace kindred {
 
 namespace {
 
-constexpr size_t kDeletionWindow = 16384;          // entries
-constexpr size_t kSmallMemtableBytes = 16u << 20;  // of the columns other than the records
+constexpr size_t kDeletionWindow = 16384;           // entries
+constexpr size_t kRingMemtableBytesMin = 4u << 20;  // its buckets alone take 3 MiB
 
 bool Supports(rocksdb::CompressionType type) {
   std::vector<rocksdb::CompressionType> known = rocksdb::GetSupportedCompressions();
@@ -73,6 +74,11 @@ rocksdb::ColumnFamilyOptions MakeColumnOptions(const std::shared_ptr<rocksdb::Ca
   options.table_properties_collector_factories.push_back(
       rocksdb::NewCompactOnDeletionCollectorFactory(kDeletionWindow, kDeletionWindow / 2));
   SetMemtableBytes(kSmallMemtableBytes, &options);
+  // Writes go on while one table is flushed and another waits for it.
+  options.max_write_buffer_number = kStallingMemtables + 1;
+  options.level0_slowdown_writes_trigger = kStallingLevel0Files;
+  options.level0_stop_writes_trigger = kStallingLevel0Files * 3 / 2;
+  options.soft_pending_compaction_bytes_limit = kStallingPendingBytes;
   return options;
 }
 
@@ -80,18 +86,18 @@ rocksdb::ColumnFamilyOptions MakeRecordsOptions(const RocksSettings& settings,
                                                 const std::shared_ptr<rocksdb::Cache>& cache,
                                                 const std::shared_ptr<BackgroundPace>& pace) {
   rocksdb::ColumnFamilyOptions options = MakeColumnOptions(cache, pace);
-  options.memtable_factory = NewRingMemtableFactory();
+  if (settings.memtable_bytes >= kRingMemtableBytesMin)
+    options.memtable_factory = NewRingMemtableFactory();
   options.table_factory = NewRecordTables(MakeTableOptions(cache));
   options.merge_operator = NewPatchMerger();
   SetMemtableBytes(settings.memtable_bytes, &options);
-  // Writes go on while one table is flushed and another waits for it.
-  options.max_write_buffer_number = 4;
   options.sample_for_compression = CompressionChoice::kBlocksPerSample;
   options.enable_blob_files = true;
   options.min_blob_size = settings.blob_bytes_min;
   options.blob_compression_type = FastCompression();
   options.blob_cache = cache;
-  options.enable_blob_garbage_collection = true;
+  options.blob_file_size = settings.memtable_bytes;
+  options.enable_blob_garbage_collection = false;  // see disk/reclaimer.h
   return options;
 }
 
@@ -108,7 +114,6 @@ void TuneForExpiry(rocksdb::ColumnFamilyOptions* options,
 
 void TuneForSearch(rocksdb::ColumnFamilyOptions* options) {
   options->table_properties_collector_factories = {NewCompactOnIndexDeletion()};
-  options->max_write_buffer_number = 4;
   options->bottommost_compression = FastCompression();
   // The indexer looks up each changed document's last row, which is seldom in the memtable.
   options->memtable_whole_key_filtering = true;
@@ -180,8 +185,10 @@ rocksdb::DBOptions MakeDbOptions(const RocksSettings& settings) {
   options.max_bgerror_resume_count = 0;
   options.max_open_files = settings.open_files_max;
 
-  options.max_background_jobs = settings.background_jobs;
-  // When flushes or compactions fall behind, writers are slowed down to this, not stopped dead.
+  // A quarter of them flush. RocksDB runs more than one compaction only when it is behind, and
+  // counts the reclaimer's as one.
+  options.max_background_jobs = static_cast<int>(std::clamp(settings.cores, 3u, 16u));
+  // If rocks/write_throttle.h is not enough, writers are slowed down to this, not stopped dead.
   options.delayed_write_rate = 64u << 20;
   // Large files reach the disk bit by bit, not in one go that the log's next sync would wait for.
   options.bytes_per_sync = 1u << 20;
@@ -205,8 +212,6 @@ std::vector<rocksdb::ColumnFamilyDescriptor> MakeColumnFamilies(
   }
   TuneForExpiry(&families[static_cast<size_t>(Column::kExpiry)].options, cache);
   TuneForSearch(&families[static_cast<size_t>(Column::kSearch)].options);
-  // The prepared shares of transactions fill its memtables quickly.
-  families[static_cast<size_t>(Column::kMeta)].options.max_write_buffer_number = 4;
   return families;
 }
 

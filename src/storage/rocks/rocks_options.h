@@ -38,10 +38,10 @@ enum class AppendFsync { kAlways, kEverysec, kNo };
 struct RocksSettings {
   AppendFsync fsync = AppendFsync::kAlways;
   size_t block_cache_bytes = 64u << 20;
-  size_t memtable_bytes = 64u << 20;   // of the records; the log may grow to four times this
-  size_t queue_bytes_max = 64u << 20;  // of batches that wait for the commit thread
-  size_t blob_bytes_min = 4096;        // larger records are kept beside the tree
-  int background_jobs = 2;             // flushes and compactions at a time
+  size_t memtable_bytes = 64u << 20;      // of the records; the log may grow to four times this
+  size_t queue_bytes_max = 64u << 20;     // of batches that wait for the commit thread
+  size_t blob_bytes_min = kBlobBytesMin;  // larger records are kept beside the tree
+  uint32_t cores = 2;                     // with more, more flushes and compactions run at a time
   // With less than this free on its disk the store is full: what RocksDB itself needs to flush and
   // to tidy up, and deletions, must still find room.
   size_t disk_reserve_bytes = 64u << 20;
@@ -55,6 +55,8 @@ struct RocksSettings {
   bool (*is_valid)(Column column, std::string_view key, std::string_view value) =
       [](Column, std::string_view, std::string_view) { return true; };
 };
+
+inline constexpr size_t kSmallMemtableBytes = 16u << 20;  // of the columns other than the records
 
 // With less than this free nothing is written.
 inline uint64_t LeastFreeBytes(const RocksSettings& settings) {

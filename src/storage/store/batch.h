@@ -21,6 +21,24 @@ namespace kindred {
 enum class Column : uint8_t { kRecords = 0, kExpiry = 1, kHints = 2, kMeta = 3, kSearch = 4 };
 inline constexpr size_t kColumns = 5;
 
+// Records of this size are kept in blob files, beside the tables.
+inline constexpr size_t kBlobBytesMin = 4096;
+
+// About how many stored bytes some changes make dead (disk/reclaimer.h).
+struct DeadBytes {
+  // Ordinary compactions keep up with small records that are replaced by as many bytes.
+  void ReplaceRecord(size_t before, size_t after) {
+    if (before >= kBlobBytesMin) {
+      records += before;
+    } else if (before > 2 * after) {
+      records += before - after;
+    }
+  }
+
+  uint64_t records = 0;
+  uint64_t hints = 0;
+};
+
 class Batch {
  public:
   enum class What : uint8_t { kPut, kPatch, kDelete, kDeleteRange };
@@ -51,6 +69,7 @@ class Batch {
 
   absl::InlinedVector<CountChange, 1> counts;    // how the numbers of live keys change with it
   absl::InlinedVector<DigestChange, 1> digests;  // and the digests of slots
+  DeadBytes dead;
   // No reply waits for it, so it may wait a moment for the sync of a later batch.
   bool is_deferrable = false;
 

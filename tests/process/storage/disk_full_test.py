@@ -259,6 +259,24 @@ def test_a_full_disk_can_be_emptied_after_a_crash(directory):
             print(f"    writes went on {time.monotonic() - begun:.2f} s after all was deleted")
 
 
+def test_deleting_some_large_values_frees_a_full_disk(directory):
+    with small_disk(directory) as disk, server_on(disk) as server, server.client() as client:
+        disk.grow(600)
+        keys, value = 1500, os.urandom(100_000)
+        for key in range(keys):
+            client("set", key, value)
+        server.stop()  # so that the values are in blob files, and no log has space to give
+        server.start().wait_ready()
+        disk.leave(mib=60)
+        with server.client() as client:
+            wait_until(lambda: is_refused(client), 2.0, "writes are refused")
+            assert client("del", *range(0, keys, 3)) == keys // 3
+            # Of these 48 MiB, half as much may stay as is free beyond 64 MiB.
+            wait_until(lambda: disk.free_bytes() > 90 * MIB and not is_refused(client), 30.0,
+                       "writes go on")
+            assert all(client("get", key) == value for key in range(keys) if key % 3)
+
+
 def test_where_others_have_filled_the_disk_a_node_starts_and_takes_deletions(directory):
     with small_disk(directory) as disk, server_on(disk) as server:
         with server.client() as client:

@@ -11,8 +11,9 @@ namespace kindred {
 
 class TemporaryDirectory {
  public:
-  TemporaryDirectory() {
-    std::string name = std::filesystem::temp_directory_path() / "kindred-test-XXXXXX";
+  TemporaryDirectory() : TemporaryDirectory(std::filesystem::temp_directory_path()) {}
+  explicit TemporaryDirectory(const std::filesystem::path& parent) {
+    std::string name = parent / "kindred-test-XXXXXX";
     path_ = mkdtemp(name.data());
   }
   ~TemporaryDirectory() {

@@ -1,0 +1,216 @@
+#include "disk/reclaimer.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "rocks/level_shape.h"
+#include "rocks/write_throttle.h"
+#include "rocksdb/perf_level.h"
+#include "system/start_thread.h"
+
+namespace kindred {
+
+namespace {
+
+constexpr std::chrono::milliseconds kReclaimerLooksEvery(250);
+constexpr std::chrono::milliseconds kStepAgainAfter(20);
+constexpr std::chrono::seconds kIdleAfter(5);
+// After a pass that has failed, as for lack of room, it rests so many times as long as that took.
+constexpr int kRestOfFailedPass = 4;
+constexpr std::chrono::seconds kRestOfFailedPassMax(60);
+
+uint64_t MinusOrZero(uint64_t bytes, uint64_t less) { return bytes - std::min(bytes, less); }
+
+}  // namespace
+
+Reclaimer::Reclaimer(Database& database, const RocksSettings& settings,
+                     std::function<uint64_t()> free_bytes)
+    : database_(database),
+      settings_(settings),
+      free_bytes_(std::move(free_bytes)),
+      policy_{.memtable_bytes = settings.memtable_bytes} {
+  Measure();
+  // The reports of the last process are gone. Blobs can break the bound on space only if they are
+  // more than half of the tables.
+  merged_garbage_ = records_.garbage;
+  owes_merge_ = records_.blobs > records_.tables / 2 + settings.memtable_bytes;
+  reported_hints_ = hints_.tables;
+}
+
+void Reclaimer::Start() {
+  thread_ = StartThread([this] { Run(); });
+}
+
+void Reclaimer::Stop() {
+  {
+    std::lock_guard lock(mutex_);
+    stops_ = true;
+  }
+  stopped_.notify_all();
+  if (thread_.joinable()) thread_.join();
+}
+
+bool Reclaimer::Sleep(Clock::duration time) {
+  std::unique_lock lock(mutex_);
+  return !stopped_.wait_for(lock, time, [this] { return stops_; });
+}
+
+void Reclaimer::Report(const DeadBytes& dead) {
+  if (dead.records != 0) reported_records_ += dead.records;
+  if (dead.hints != 0) reported_hints_ += dead.hints;
+}
+
+uint64_t Reclaimer::FreeBytesNeeded() const {
+  const uint64_t to_open = BytesToOpen(database_.dir(), settings_);
+  return std::max<uint64_t>(settings_.disk_reserve_bytes,
+                            to_open + 2 * LeastFreeBytes(settings_) + scratch_bytes_kept_);
+}
+
+void Reclaimer::Run() {
+  rocksdb::SetPerfLevel(rocksdb::kDisable);
+  uint64_t seen = 0;
+  Clock::time_point idle_at = Clock::now() + kIdleAfter;
+  for (Clock::duration rest = kReclaimerLooksEvery; Sleep(rest);) {
+    const Clock::time_point begun = Clock::now();
+    const uint64_t reported = reported_records_ + reported_hints_;
+    if (reported > seen + settings_.memtable_bytes / 16) {
+      seen = reported;
+      idle_at = begun + kIdleAfter;
+    }
+    const Outcome outcome = RunOnce(begun >= idle_at);
+    rest = outcome == Outcome::kDone ? kStepAgainAfter : kReclaimerLooksEvery;
+    if (outcome == Outcome::kFailed) {
+      rest += std::min<Clock::duration>(kRestOfFailedPass * (Clock::now() - begun),
+                                        kRestOfFailedPassMax);
+    }
+  }
+}
+
+Reclaimer::Outcome Reclaimer::RunOnce(bool is_idle) {
+  policy_.is_idle = is_idle;
+  Outcome outcome = Outcome::kFailed;
+  const auto reclaim = [&](rocksdb::DB&, rocksdb::ColumnFamilyHandle*) {
+    outcome = ReclaimIfDue();
+    if (outcome != Outcome::kDone) DropDebt();
+    return rocksdb::Status::OK();
+  };
+  database_.Read(Column::kRecords, reclaim).PermitUncheckedError();
+  return outcome;
+}
+
+Reclaimer::Outcome Reclaimer::ReclaimIfDue() {
+  Measure();
+  if (database_.has_snapshots()) return Outcome::kNothingDue;
+  if (is_suspected_.exchange(false) &&
+      LevelShape::IsMostlyBlobs(records_.tables, records_.blobs, settings_.memtable_bytes))
+    owes_merge_ = true;
+  const bool records_due = owes_merge_ || overdue_bytes_ > 0, hints_due = AreHintsDue();
+  if (!records_due && !hints_due) return Outcome::kNothingDue;
+  const bool hints_done = !hints_due || ReclaimHints();
+  const bool records_done = !records_due || ReclaimRecords();
+  Measure();
+  return hints_done && records_done ? Outcome::kDone : Outcome::kFailed;
+}
+
+uint64_t Reclaimer::DeadHintBytes() const {
+  return std::min(hints_.all(), reported_hints_ - merged_hints_);
+}
+
+bool Reclaimer::AreHintsDue() const {
+  const uint64_t dead = DeadHintBytes();
+  GarbagePolicy policy = policy_;
+  policy.live_bytes = hints_.all() - dead;
+  return dead > policy.AllowedBytes();
+}
+
+bool Reclaimer::ReclaimHints() {
+  const uint64_t reported = reported_hints_;
+  if (!ReclaimPass(database_, Column::kHints, *this).MergeLevels()) return false;
+  merged_hints_ = reported;
+  FreeLogs();
+  return true;
+}
+
+bool Reclaimer::ReclaimRecords() {
+  const uint64_t reported = reported_records_;
+  ReclaimPass pass(database_, Column::kRecords, *this);
+  if (!pass.MergeLevels()) return false;
+  merged_records_ = reported;
+  merged_garbage_ = records_.garbage;
+  owes_merge_ = false;
+  FreeLogs();
+  Measure();
+  // Just below the limit the next merge would come too soon.
+  if (merged_garbage_ <= policy_.AllowedBytes() / 4 * 3) return true;
+  const std::vector<rocksdb::BlobMetaData> files = policy_.Choose(pass.MergedBlobFiles());
+  chosen_ = {};
+  for (const rocksdb::BlobMetaData& file : files) chosen_.Add(file);
+  const bool is_done = !files.empty() && pass.Relocate(files);
+  if (is_done) merged_garbage_ = MinusOrZero(merged_garbage_, chosen_.garbage);
+  freed_bytes_ = pending_bytes_ = 0;
+  return is_done;
+}
+
+// A log goes when no column needs it any more.
+void Reclaimer::FreeLogs() {
+  for (size_t column = 0; column < kColumns; ++column) {
+    if (policy_.is_idle || static_cast<Column>(column) != Column::kRecords)
+      database_.TryFlush(static_cast<Column>(column));
+  }
+}
+
+void Reclaimer::Measure() {
+  records_ = ColumnBytes::Of(*database_.db(), database_.HandleOf(Column::kRecords));
+  hints_ = ColumnBytes::Of(*database_.db(), database_.HandleOf(Column::kHints));
+  scratch_bytes_kept_ = ScratchBytesKept(records_.tables, records_.blobs, settings_.memtable_bytes);
+  const uint64_t free_bytes = free_bytes_();
+  policy_.room_bytes = MinusOrZero(free_bytes, FreeBytesNeeded());
+  policy_.scratch_bytes = MinusOrZero(free_bytes, BytesToOpen(database_.dir(), settings_));
+
+  // Most files of a relocation go only at its end. They count as going bit by bit, or the rate of
+  // the writers would rise and fall with each pass.
+  const uint64_t bytes = MinusOrZero(records_.all(), pending_bytes_);
+  const uint64_t estimate = merged_garbage_ + (reported_records_ - merged_records_);
+  const uint64_t dead = std::min(bytes, std::max(MinusOrZero(records_.garbage, pending_bytes_),
+                                                 MinusOrZero(estimate, freed_bytes_)));
+  policy_.live_bytes = bytes - dead;
+  policy_.dead_bytes = dead;
+  dead_bytes_ = dead + pending_bytes_ + DeadHintBytes();
+  overdue_bytes_ = policy_.OverdueBytes();
+  // Only growth is debt, so a large deletion slows no writer down.
+  lowest_bytes_ = overdue_bytes_ == 0 ? bytes : std::min(lowest_bytes_, bytes);
+  debt_bytes_ = std::min<uint64_t>(overdue_bytes_, bytes - lowest_bytes_);
+}
+
+// It would not help to slow writers down.
+void Reclaimer::DropDebt() {
+  lowest_bytes_ = UINT64_MAX;
+  pressure_ = 0;
+  database_.pace().set_urgency(0);
+}
+
+std::optional<uint64_t> Reclaimer::BeforeStep(bool waits) {
+  Clock::duration rest = waits ? kStepAgainAfter : Clock::duration();
+  while (Sleep(rest) && !database_.is_closing() && database_.failure().ok()) {
+    Measure();
+    if (!database_.has_snapshots()) {
+      pressure_ = policy_.Pressure(debt_bytes_);
+      database_.pace().set_urgency(policy_.Urgency(debt_bytes_));
+      return policy_.scratch_bytes;
+    }
+    DropDebt();
+    rest = kReclaimerLooksEvery;
+  }
+  return std::nullopt;
+}
+
+void Reclaimer::OnRelocated(uint64_t bytes, const BlobBytes& left) {
+  relocated_bytes_ += bytes;
+  const auto garbage_to_go = static_cast<uint64_t>(Ramp(left.live, 0, chosen_.live) *
+                                                   static_cast<double>(chosen_.garbage));
+  freed_bytes_ = chosen_.garbage - garbage_to_go;
+  pending_bytes_ = MinusOrZero(left.garbage, garbage_to_go);
+}
+
+}  // namespace kindred

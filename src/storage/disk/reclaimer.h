@@ -1,0 +1,109 @@
+// Gives the space of dead records and hints back to the file system.
+//
+// RocksDB learns that a value is dead only when a compaction meets it together with what replaces
+// it. On an idle node that never happens, and a few megabytes of deletions can stand for hundreds
+// of gigabytes. So batches report what they make dead. When that is more than
+// rocks/garbage_policy.h allows, a pass (disk/reclaim_pass.h) merges the levels, and then rewrites
+// the blob files with the most garbage. Reports are estimates: each merge replaces them by
+// RocksDB's own count.
+//
+// It pauses while the store has a snapshot, which would keep the old values anyway.
+//
+// Threads: its own. Start, Stop and RunOnce are the owner's; all else is for any.
+#ifndef KINDRED_DISK_RECLAIMER_H_
+#define KINDRED_DISK_RECLAIMER_H_
+
+#include <atomic>
+#include <chrono>
+#include <condition_variable>
+#include <cstdint>
+#include <functional>
+#include <mutex>
+#include <optional>
+#include <thread>
+
+#include "disk/database.h"
+#include "disk/reclaim_pass.h"
+#include "rocks/garbage_policy.h"
+#include "rocks/properties.h"
+#include "store/batch.h"
+
+namespace kindred {
+
+class Reclaimer final : private ReclaimPass::Owner {
+ public:
+  // `database` outlives it. `free_bytes` measures its disk.
+  Reclaimer(Database& database, const RocksSettings& settings,
+            std::function<uint64_t()> free_bytes);
+  ~Reclaimer() { Stop(); }
+
+  void Start();
+  // Waits for the step that runs, which Database::BeginClosing cuts short.
+  void Stop();
+
+  enum class Outcome { kNothingDue, kDone, kFailed };
+  // One pass, if one is due. Its thread calls this over and over.
+  Outcome RunOnce(bool is_idle);
+
+  // Of batches that have been written.
+  void Report(const DeadBytes& dead);
+  // More may be dead than was reported. It merges the levels if that costs little.
+  void Suspect() { is_suspected_ = true; }
+
+  // With less than this free the disk is full. Blocks on the disk.
+  uint64_t FreeBytesNeeded() const;
+  uint64_t dead_bytes() const { return dead_bytes_; }
+  // The dead bytes beyond those that are allowed.
+  uint64_t overdue_bytes() const { return overdue_bytes_; }
+  uint64_t relocated_bytes() const { return relocated_bytes_; }
+  // As rocks/write_throttle.h takes it.
+  double pressure() const { return pressure_; }
+
+ private:
+  using Clock = std::chrono::steady_clock;
+
+  void Run();
+  bool Sleep(Clock::duration time);  // false: it is to stop
+  Outcome ReclaimIfDue();
+  uint64_t DeadHintBytes() const;
+  bool AreHintsDue() const;
+  bool ReclaimRecords();
+  bool ReclaimHints();
+  void FreeLogs();
+  void Measure();
+  void DropDebt();
+  std::optional<uint64_t> BeforeStep(bool waits) override;
+  void OnRelocated(uint64_t bytes, const BlobBytes& left) override;
+
+  Database& database_;
+  const RocksSettings settings_;
+  const std::function<uint64_t()> free_bytes_;
+
+  // Since the start; they only grow.
+  std::atomic<uint64_t> reported_records_{0}, reported_hints_{0}, relocated_bytes_{0};
+  std::atomic<uint64_t> dead_bytes_{0}, overdue_bytes_{0}, scratch_bytes_kept_{0};
+  std::atomic<double> pressure_{0};
+  std::atomic<bool> is_suspected_{false};
+
+  std::mutex mutex_;
+  std::condition_variable stopped_;
+  bool stops_ = false;  // guarded by mutex_
+
+  // Of its thread.
+  GarbagePolicy policy_;
+  ColumnBytes records_, hints_;
+  uint64_t merged_records_ = 0, merged_hints_ = 0;  // of the reported bytes
+  uint64_t merged_garbage_ = 0;                     // what the last pass has left
+  bool owes_merge_ = false;                         // whatever was reported
+  BlobBytes chosen_;            // the files of the relocation that runs, as they were at its start
+  uint64_t freed_bytes_ = 0;    // of their garbage, in proportion to what was copied
+  uint64_t pending_bytes_ = 0;  // of those files, which count as freed but are still there
+  uint64_t lowest_bytes_ = UINT64_MAX;  // of the records, since a pass has been due
+  uint64_t debt_bytes_ = 0;
+
+  std::thread thread_;  // of the owner
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_DISK_RECLAIMER_H_
