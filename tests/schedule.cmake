@@ -10,7 +10,7 @@ set(KINDRED_SIDE_BY_SIDE
   disasters tls blocking remove_dead roster sites succession clock forgetting expired_events
   colocation watch repair scripts unblocking
   outage founding import live_import live_import_sources local join acl metrics
-  collection_conflicts rest undecodable disk_faults export sentinel majority gossip
+  collection_conflicts reclaim rest undecodable disk_faults export sentinel majority gossip
   json_and_bloom search_twin search_cluster search_definitions redis_compat_search s3 migrate valkey_server_commands
   startup_import disk_damage swapdb avg_ttl key_events report redis_settings refusals
   released_data older_peers install package surroundings config links subcommands command_list
@@ -60,6 +60,7 @@ set(KINDRED_LONG
   pause:*second_node,*third_node
   prometheus:*the_dashboard*
   range_stream:*over_tls,*missed_much*,*own_site,*zone_or_replicas*,*under_overload
+  reclaim:*moved_away
   remove_dead:*too_few_would*,*has_the_option,*one_other_still*,*of_two_dead*
   repair:*dies_in_the_middle*,*who_interrupts*
   restart:*expire_together*

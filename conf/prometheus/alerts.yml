@@ -149,6 +149,22 @@ groups:
             Run `kindred status`. Start the node that they are kept for, replace it, or run
             `kindred give-up` (docs/failures.md, Giving up a dead node).
 
+      - alert: KindredWritesThrottled
+        expr: rate(kindred_write_throttled_seconds_total[5m]) > 0.1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Writers at {{ $labels.instance }} are throttled over 10% of the time."
+          action: Compaction cannot keep up. Add CPU, a faster disk or nodes, or write less.
+
+      - alert: KindredSpaceNotReclaimed
+        expr: kindred_dead_bytes > kindred_store_bytes / 3 + 2^30
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "Over a third of the store of {{ $labels.instance }} is dead data."
+          action: Look for a backup that does not end, and check that the disk has free space.
+
       - alert: KindredDiskRefusesWrites
         expr: kindred_disk_writable == 0
         for: 1m

@@ -330,6 +330,44 @@ tests:
                 Run `kindred status`. Start the node that they are kept for, replace it, or run
                 `kindred give-up` (docs/failures.md, Giving up a dead node).
 
+  - name: writers are throttled half of the time; a second a minute does not count
+    interval: 1m
+    input_series:
+      - series: kindred_write_throttled_seconds_total{job="kindred",instance="a"}
+        values: 0+30x30
+      - series: kindred_write_throttled_seconds_total{job="kindred",instance="b"}
+        values: 0+1x30
+    alert_rule_test:
+      - {alertname: KindredWritesThrottled, eval_time: 10m, exp_alerts: []}
+      - alertname: KindredWritesThrottled
+        eval_time: 25m
+        exp_alerts:
+          - exp_labels: {job: kindred, instance: a, severity: warning}
+            exp_annotations:
+              summary: "Writers at a are throttled over 10% of the time."
+              action: Compaction cannot keep up. Add CPU, a faster disk or nodes, or write less.
+
+  - name: half of a large store is dead; half of a small one does not count
+    interval: 1m
+    input_series:
+      - series: kindred_dead_bytes{job="kindred",instance="a"}
+        values: 50000000000x70
+      - series: kindred_store_bytes{job="kindred",instance="a"}
+        values: 100000000000x70
+      - series: kindred_dead_bytes{job="kindred",instance="b"}
+        values: 200000000x70
+      - series: kindred_store_bytes{job="kindred",instance="b"}
+        values: 400000000x70
+    alert_rule_test:
+      - {alertname: KindredSpaceNotReclaimed, eval_time: 50m, exp_alerts: []}
+      - alertname: KindredSpaceNotReclaimed
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {job: kindred, instance: a, severity: warning}
+            exp_annotations:
+              summary: "Over a third of the store of a is dead data."
+              action: Look for a backup that does not end, and check that the disk has free space.
+
   - name: a disk that recovers at once does not count
     interval: 1m
     input_series:

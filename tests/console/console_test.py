@@ -2,15 +2,18 @@
 """The console in a real browser, against real nodes. The executable is in KINDRED_BINARY."""
 
 import base64
+import errno
 import pathlib
 import re
 import sys
+import unittest
 import urllib.error
 import urllib.request
 
 sys.dont_write_bytecode = True
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "process/lib"))
 from browser import Console, origin  # noqa: E402  (the path has to be set first)
+from disk_faults import FaultyDisk, why_skipped as why_no_faults  # noqa: E402
 from faulty_network import RELAY_HOST, RelayedCluster, SitesCluster  # noqa: E402
 from flood import flood  # noqa: E402
 from kindred import Cluster, Server, free_port, info, run, wait_until  # noqa: E402
@@ -53,6 +56,22 @@ def test_the_overview_names_the_way_out_of_a_lost_majority(directory):
         cluster[2].kill()
         wait_until(lambda: any("64 vnodes without a majority" in text and "kindred recover" in text
                                for text in console.texts("#activity")))
+
+
+def test_a_store_that_is_behind_shows_it(directory):
+    if reason := why_no_faults():
+        raise unittest.SkipTest(reason)
+    disk = FaultyDisk(directory)
+    server = disk.server(directory, "--cache-bytes", "256mb").start().wait_ready()
+    disk.fail("stall", errno.EIO, files=".blob")
+    with Console(server) as console, server.client() as client:
+        console.wait_for(STATES, ["Alive"])
+        while info(server, "kindred")["write_throttled_ms"] == "0":
+            client("set", "key", "v" * 500_000)
+        console.wait_for(STATES, ["Throttled"])
+        wait_until(lambda: re.search(r"B dead", " ".join(console.texts("#nodes small"))))
+        disk.end()
+        console.wait_for(STATES, ["Alive"])
 
 
 def test_the_overview_follows_a_node_that_is_killed_and_comes_back(directory):

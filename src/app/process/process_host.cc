@@ -15,6 +15,11 @@
 #include "system/whole_file.h"
 
 namespace kindred {
+namespace {
+
+constexpr char kPendingCompactionBytes[] = "rocksdb.estimate-pending-compaction-bytes";
+
+}  // namespace
 
 uint64_t ProcessHost::SteadyNs() const {
   timespec now{};
@@ -29,6 +34,13 @@ ProcessFacts ProcessHost::Measure() {
   for (const char* name : {"rocksdb.total-sst-files-size", "rocksdb.total-blob-file-size"}) {
     facts.disk_bytes += std::strtoull(store_.Property(name).c_str(), nullptr, 10);
   }
+  facts.dead_bytes = store_.reclaimer().dead_bytes();
+  facts.relocated_bytes = store_.reclaimer().relocated_bytes();
+  facts.compaction_debt_bytes =
+      store_.reclaimer().overdue_bytes() +
+      std::strtoull(store_.Property(kPendingCompactionBytes).c_str(), nullptr, 10);
+  facts.write_limit_bytes_per_s = store_.throttle().bytes_per_s();
+  facts.write_throttled_ms = store_.throttle().throttled() / std::chrono::milliseconds(1);
   const RocksStore::MemoryFigures memory = store_.memory();
   facts.cache_bytes_max = memory_.all_bytes;
   facts.block_bytes = memory.block_bytes;
@@ -36,6 +48,13 @@ ProcessFacts ProcessHost::Measure() {
   facts.store_lookups = memory.lookups;
   facts.store_loads = memory.loads;
   return facts;
+}
+
+uint64_t ProcessHost::ChargeWrite(uint64_t bytes) {
+  WriteThrottle& throttle = store_.throttle();
+  if (throttle.bytes_per_s() == 0) return 0;  // without a look at the clock
+  return throttle.ChargeClient(bytes, std::chrono::steady_clock::now()) /
+         std::chrono::milliseconds(1);
 }
 
 void ProcessHost::OnSynced(std::chrono::microseconds took) {
@@ -53,7 +72,7 @@ DiskFacts ProcessHost::MeasureStoreDisk() const {
     facts.size_bytes = space.capacity;
     facts.free_bytes = space.available;
   }
-  facts.compaction_pending_bytes = property("rocksdb.estimate-pending-compaction-bytes");
+  facts.compaction_pending_bytes = property(kPendingCompactionBytes);
   facts.is_compacting = property("rocksdb.num-running-compactions") > 0;
   facts.stalls_writes =
       property("rocksdb.is-write-stopped") > 0 || property("rocksdb.actual-delayed-write-rate") > 0;

@@ -26,6 +26,7 @@ class ProcessHost : public Host {
   ProcessFacts Measure() override;
   std::string AllocatorReport() override;
   void ReleaseMemory() override;
+  uint64_t ChargeWrite(uint64_t bytes) override;
   absl::StatusOr<std::string> ReadFile(const std::string& path) override;
   absl::Status ReplaceFile(const std::string& path, const std::string& text) override;
   absl::Status ConfigureTls(const Config& config) override;

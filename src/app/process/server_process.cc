@@ -85,6 +85,7 @@ RocksSettings StoreSettings(const Config& config, const MemoryPlan& memory) {
   RocksSettings settings;
   settings.expected_file = kAclFileName;
   settings.is_valid = IsValidEntry;
+  settings.cores = UsableCores();
   settings.block_cache_bytes = memory.block_bytes;
   settings.memtable_bytes = memory.memtable_bytes;
   const uint64_t spare = settings.memtable_bytes - kMemtableBytesMin;

@@ -29,7 +29,13 @@ struct ProcessFacts {
   double cpu_user_s = 0;
   double cpu_system_main_s = 0;  // Of the thread that asks.
   double cpu_user_main_s = 0;
-  uint64_t disk_bytes = 0;  // Of the store's files.
+  uint64_t disk_bytes = 0;       // Of the store's files.
+  uint64_t dead_bytes = 0;       // Of those, as an estimate.
+  uint64_t relocated_bytes = 0;  // Live values that were copied to free dead ones.
+  // What compaction has to rewrite, and the dead bytes beyond those that are allowed.
+  uint64_t compaction_debt_bytes = 0;
+  uint64_t write_limit_bytes_per_s = 0;  // 0: there is none.
+  uint64_t write_throttled_ms = 0;
 
   // The memory for data in use: what it may be, and its parts but for the records at hand.
   uint64_t cache_bytes_max = 0;
@@ -51,6 +57,10 @@ class Host : public Files {
   virtual std::string AllocatorReport() = 0;
   // Gives unused memory back to the system.
   virtual void ReleaseMemory() = 0;
+
+  // A client writes so much. Returns how many milliseconds it has to wait before its next write,
+  // which is 0 unless the store has fallen behind.
+  virtual uint64_t ChargeWrite(uint64_t bytes) = 0;
 
   // Reads certificates and keys again, as the options tls-* have them. New connections get them;
   // where it fails all stays as it was, and the status says why. Blocks on the disk.

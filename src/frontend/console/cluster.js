@@ -46,6 +46,7 @@ function stateOf(node) {
   if (node.info?.aof_last_write_status === "err") return ["bad", "No writes"];
   if (node.leaving) return ["info", "Leaving"];
   if (node.filling || node.info?.filling === "1") return ["info", "Filling"];
+  if (node.isThrottled) return ["info", "Throttled"];
   return ["good", "Alive"];
 }
 
@@ -72,7 +73,9 @@ export async function refreshCluster() {
   const reports = fields(answer.reports);
   for (const node of cluster.nodes) {
     const report = reports[node.id] && fields(reports[node.id]);
+    const throttledMs = Number(node.info?.write_throttled_ms);
     node.info = report && parseInfo(report.info);
+    node.isThrottled = Number(node.info?.write_throttled_ms) > throttledMs;
     node.repair = report?.repair ?? [];
     addSamples(node, report?.samples ?? [], now);
     node.load = report && node.samples.at(-1);

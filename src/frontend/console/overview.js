@@ -26,6 +26,12 @@ function renderSummary() {
     el("div", el("dt", name), el("dd", { className: tone || "" }, value))));
 }
 
+// A node of an earlier release reports neither.
+function diskNotes(info) {
+  const notes = [[info.dead_bytes, "dead"], [info.compaction_debt_bytes, "to compact"]];
+  return notes.filter(([bytes]) => bytes > 0).map(([bytes, what]) => el("small", `${size(Number(bytes))} ${what}`));
+}
+
 function nodeRow(node) {
   const index = cluster.members.indexOf(node);
   const held = cluster.ring.replicas.filter((replicas) => replicas.includes(index));
@@ -41,7 +47,7 @@ function nodeRow(node) {
       [count(held.length), el("small", `${count(first.length)} as first`)],
       load ? count(load.ops) : NONE,
       load?.p99 != null ? latency(load.p99) : NONE,
-      load ? size(load.disk) : NONE,
+      load ? [size(load.disk), ...diskNotes(info)] : NONE,
       info ? count(info.connected_clients) : NONE,
       info ? duration(info.uptime_in_seconds) : NONE,
     ],

@@ -251,6 +251,16 @@ void AddStorageMetrics(const MetricFacts& facts, Metrics& metrics) {
       .Gauge("compaction_stalls_writes",
              "Whether writes are slowed down until compaction catches up.")
       .Add(facts.disk.stalls_writes);
+  metrics.Gauge("dead_bytes", "Estimate of the overwritten and deleted data in the store.")
+      .Add(process.dead_bytes);
+  metrics.Counter("relocated_bytes_total", "Live values copied to free the space of dead ones.")
+      .Add(process.relocated_bytes);
+  metrics.Gauge("compaction_debt_bytes", "Pending compaction, and dead bytes that are overdue.")
+      .Add(process.compaction_debt_bytes);
+  metrics.Gauge("write_limit_bytes_per_second", "What clients may write; 0 if there is no limit.")
+      .Add(process.write_limit_bytes_per_s);
+  metrics.Counter("write_throttled_seconds_total", "Time in which writers waited for that limit.")
+      .Add(static_cast<double>(process.write_throttled_ms) / 1000);
   metrics
       .Gauge("last_backup_timestamp_seconds",
              "Unix time of the last complete backup; 0 if none is known.")

@@ -377,6 +377,10 @@ void KindredSection(const InfoFacts& facts, Lines lines) {
   lines("catch_up_sec", facts.catch_up_s)("catch_up_vnodes", facts.catch_up_vnodes);
   lines("catch_up_bytes", facts.catch_up_bytes);
   lines("scrubbed_bytes", facts.scrubbed_bytes)("wrong_digests", facts.wrong_digests);
+  lines("dead_bytes", facts.process.dead_bytes)("relocated_bytes", facts.process.relocated_bytes);
+  lines("compaction_debt_bytes", facts.process.compaction_debt_bytes);
+  lines("write_limit_bytes_per_sec", facts.process.write_limit_bytes_per_s);
+  lines("write_throttled_ms", facts.process.write_throttled_ms);
   lines("background_pace_percent", uint64_t{facts.background_pace});
   lines("vnodes_without_majority", facts.vnodes_without_majority);
   lines("vnodes_blocked_by_move", facts.vnodes_blocked_by_move);

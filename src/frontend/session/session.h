@@ -343,6 +343,8 @@ class Session final : private Pipeline::Owner {
   void BeginCommand(const CommandRow& row, Args args);
   // That without MONITOR; and only MONITOR.
   void BeginUntold(const CommandRow& row, Args args);
+  void ChargeWrite(Args args);
+  bool AwaitsStore(const CommandRow& row);
   void CountCommand(const CommandRow& row, Args args, uint8_t db);
   void Tell(const CommandRow& row, Args args, uint8_t db);
   void TakePipedReply();
@@ -410,6 +412,8 @@ class Session final : private Pipeline::Owner {
   std::vector<uint64_t> new_requests_;
   size_t looked_ahead_ = 0;                   // So many of the next commands' keys are at hand.
   std::vector<std::string_view> keys_ahead_;  // LookAhead's; kept for their memory.
+
+  uint64_t next_write_ns_ = 0;  // See Host::ChargeWrite; by its steady clock. 0: at once.
 
   uint64_t waits_for_ = 0;  // The request that the next command waits for; 0: none.
   bool stalled_ = false;    // Run has stopped at a bound.

@@ -372,8 +372,23 @@ void Session::BeginUntold(const CommandRow& row, Args args) {
   timer_.Begin(row, args);
 }
 
+void Session::ChargeWrite(Args args) {
+  constexpr size_t kRecordHeadBytes = 64;
+  size_t bytes = kRecordHeadBytes;
+  for (std::string_view arg : args) bytes += arg.size();
+  if (const uint64_t wait_ms = server_.host().ChargeWrite(bytes))
+    next_write_ns_ = server_.host().SteadyNs() + wait_ms * 1'000'000;
+}
+
+bool Session::AwaitsStore(const CommandRow& row) {
+  if (next_write_ns_ == 0 || !MayAddData(row)) return false;
+  if (server_.host().SteadyNs() >= next_write_ns_) next_write_ns_ = 0;
+  return next_write_ns_ != 0;
+}
+
 void Session::CountCommand(const CommandRow& row, Args args, uint8_t db) {
   statistics_.Add(Counter::kCommands);
+  if (MayAddData(row)) ChargeWrite(args);
   if (!hot_keys_.Takes()) return;
   hot_keys_.Add(row, args, db, node_.view().topology(), server_.host().SteadyNs() / 1'000'000);
 }
@@ -383,14 +398,14 @@ void Session::Tell(const CommandRow& row, Args args, uint8_t db) {
   server_.monitors().Feed(row, args, client_, db, server_.host().WallUs());
 }
 
-// CLIENT PAUSE, or more is written than can be evicted or indexed: the command stays in the input,
-// and is tried again with each tick.
+// CLIENT PAUSE, or more is written than can be evicted, indexed or compacted: the command stays in
+// the input, and is tried again with each tick.
 bool Session::IsPaused(const CommandRow& row, Args args, uint64_t now_ms) {
   const bool is_held =
       server_.pause().Holds(row, now_ms) && !client_.is_internal &&
       (server_.pause().HoldsAll() || !DeclaresNoWrites(server_.shared().scripts(), row, args));
-  const bool paused =
-      is_held || IsThrottled(server_.shared(), row) || AwaitsIndexer(node_, row, args, db_);
+  const bool paused = is_held || IsThrottled(server_.shared(), row) ||
+                      AwaitsIndexer(node_, row, args, db_) || AwaitsStore(row);
   if (paused != is_paused()) client_.blocked.store(paused, std::memory_order_relaxed);
   return paused;
 }

@@ -9,6 +9,7 @@
  *
  * The CALL `nowait` is a read with RWF_NOWAIT. With `hang`, the page cache has nothing of these
  * files, and a read that may wait does so until the fault ends. It says so on standard error.
+ * With `stall`, a write waits until the fault ends.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -94,6 +95,7 @@ int fdatasync(int file) { return sync_file(file, SYS_fdatasync); }
 int fsync(int file) { return sync_file(file, SYS_fsync); }
 
 ssize_t write(int file, const void* bytes, size_t size) {
+  while (fault_at("stall", file) != 0) usleep(10000);
   const int error = fault_at("write", file);
   if (error != 0) {
     syscall(SYS_write, file, bytes, size / 2);

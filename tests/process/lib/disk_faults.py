@@ -1,5 +1,5 @@
 """Disks that fail as a test wants: a library between the server and its system calls, built from
-disk_faults.c. For `write`, `sync`, `read`, `open`, `nowait` and `hang`."""
+disk_faults.c. For `write`, `sync`, `read`, `open`, `nowait`, `hang` and `stall`."""
 
 import errno
 import os

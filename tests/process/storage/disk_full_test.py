@@ -267,6 +267,7 @@ def test_deleting_some_large_values_frees_a_full_disk(directory):
             client("set", key, value)
         server.stop()  # so that the values are in blob files, and no log has space to give
         server.start().wait_ready()
+        wait_until(lambda: disk.free_bytes() > 420 * MIB, what="the old logs are gone")
         disk.leave(mib=60)
         with server.client() as client:
             wait_until(lambda: is_refused(client), 2.0, "writes are refused")

@@ -90,6 +90,19 @@ TEST_F(ClientControlTest, APauseHoldsUpWhatItIsForAndNothingIsLost) {
   EXPECT_FALSE(session_->WantsTicks());
 }
 
+TEST_F(ClientControlTest, AThrottledStoreHoldsUpOnlyTheNextWriteOfAWriter) {
+  host_.write_bytes_per_ms = 1;
+  EXPECT_EQ(Say("SET k 1\r\nGET k\r\nDEL k\r\nSET k 2\r\n"), "+OK\r\n$1\r\n1\r\n:1\r\n");
+  EXPECT_TRUE(session_->WantsTicks());
+  EXPECT_EQ(Say(*other_, "GET k\r\n"), "$-1\r\n");
+  host_.steady_ns += 50'000'000;
+  session_->OnTick(now_);
+  EXPECT_EQ(Say(""), "");
+  host_.steady_ns += 50'000'000;
+  session_->OnTick(now_);
+  EXPECT_EQ(Say(""), "+OK\r\n");
+}
+
 TEST_F(ClientControlTest, APauseOfAllHoldsUpEverythingUntilItIsOver) {
   EXPECT_EQ(Say(*other_, "CLIENT PAUSE 100\r\n"), "+OK\r\n");
   EXPECT_EQ(Say("PING\r\n"), "");

@@ -1,0 +1,104 @@
+"""The space of large values comes back however they die, and writers slow down before RocksDB
+stalls. Memtables have their smallest size."""
+
+import contextlib
+import errno
+import os
+import pathlib
+from unittest import SkipTest
+
+import disk_faults
+from kindred import Cluster, info, run, wait_until
+from monitoring import Scrape
+
+OPTIONS = ("--cache-bytes", "32mb")
+KEYS = 1000
+VALUE = os.urandom(50_000)
+CONSTANT_BYTES = 8 << 20
+
+
+def stored_bytes(server):
+    """With files that are deleted but still open."""
+    sizes = {}
+    for folder in (server.directory, f"/proc/{server.pid}/fd"):
+        for file in pathlib.Path(folder).iterdir():
+            with contextlib.suppress(FileNotFoundError):
+                path = os.path.realpath(file)
+                if path.startswith(os.path.realpath(server.directory) + "/0"):
+                    sizes[path] = file.stat().st_size
+    return sum(sizes.values())
+
+
+def for_keys(server, keys, command, *more):
+    with server.client(timeout=60) as client:
+        return [reply for at in range(0, len(keys), 50) for reply
+                in client.pipeline([(command, key, *more) for key in keys[at:at + 50]])]
+
+
+def loaded(directory, name):
+    os.mkdir(f"{directory}/{name}")
+    server = Cluster(f"{directory}/{name}", 1, OPTIONS).start()[0]
+    assert set(for_keys(server, range(KEYS), "set", VALUE)) == {"OK"}
+    return server
+
+
+def wait_for_space(server, live_keys):
+    wait_until(lambda: stored_bytes(server) < 1.5 * live_keys * len(VALUE) + CONSTANT_BYTES, 60,
+               f"{server.directory} shrinks")
+
+
+def test_an_idle_node_frees_what_has_died(directory):
+    kept, dying = range(0, KEYS, 5), [key for key in range(KEYS) if key % 5]
+    deleted, replaced, expired, killed, evicted, flushed = (
+        loaded(directory, name)
+        for name in ("deleted", "replaced", "expired", "killed", "evicted", "flushed"))
+    assert info(deleted, "kindred")["dead_bytes"] == "0"
+    for_keys(deleted, dying, "del")
+    for_keys(replaced, dying, "set", "small")
+    for_keys(expired, dying, "pexpire", 100)
+    for_keys(killed, dying, "del")
+    killed.kill()
+    killed.start().wait_ready()
+    with evicted.client() as client:
+        client("config", "set", "maxmemory-policy", "allkeys-random",
+               "maxmemory", len(kept) * len(VALUE))
+    with flushed.client() as client:
+        client("flushall")
+    for server in (deleted, replaced, expired, killed):
+        wait_for_space(server, len(kept))
+        assert set(for_keys(server, kept, "get")) == {VALUE}
+    wait_for_space(evicted, len(kept))
+    wait_for_space(flushed, 0)
+    wait_until(lambda: 0 < Scrape(deleted)("relocated_bytes_total") < 2 * len(kept) * len(VALUE))
+
+
+def test_a_node_frees_the_vnodes_that_have_moved_away(directory):
+    cluster = Cluster(directory, 3, (*OPTIONS, "--replicas", 1, "--vnodes", 64))
+    cluster[0].start().wait_ready()
+    assert set(for_keys(cluster[0], range(KEYS), "set", VALUE)) == {"OK"}
+    for server in cluster[1:]:
+        server.start("--join", f"127.0.0.1:{cluster[0].peer_port}").wait_ready(60)
+    wait_for_space(cluster[0], KEYS // 3)
+    assert set(for_keys(cluster[0], range(KEYS), "get")) == {VALUE}
+
+
+def test_writers_are_throttled_before_rocksdb_stalls(directory):
+    if reason := disk_faults.why_skipped():
+        raise SkipTest(reason)
+    disk = disk_faults.FaultyDisk(directory)
+    server = disk.server(directory, "--cache-bytes", "128mb").start().wait_ready()
+    disk.fail("stall", errno.EIO, files=".blob")
+    for first in range(0, 2 * KEYS, 5):
+        assert set(for_keys(server, range(first, first + 5), "set", VALUE)) == {"OK"}
+        if info(server, "kindred")["write_throttled_ms"] != "0":
+            break
+    scrape = Scrape(server)
+    assert scrape("write_throttled_seconds_total") > 0
+    assert scrape("write_limit_bytes_per_second") > 0
+    assert scrape("compaction_stalls_writes") == 0
+    assert for_keys(server, [0], "get") == [VALUE]
+    disk.end()
+    wait_until(lambda: info(server, "kindred")["write_limit_bytes_per_sec"] == "0")
+
+
+run(globals())
