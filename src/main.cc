@@ -283,6 +283,17 @@ CLI::App* AddRecover(CLI::App* app, RecoverOptions* options, ConnectionOptions* 
   return recover;
 }
 
+CLI::App* AddFinalize(CLI::App* app, std::string* address, ConnectionOptions* connection) {
+  CLI::App* finalize = app->add_subcommand(
+      "finalize", "Finalize an upgrade: enable new data formats, and end the way back");
+  finalize->add_option("address", *address, "Any client port of any node")
+      ->option_text("HOST:PORT")
+      ->type_name("HOST:PORT")
+      ->required();
+  AddConnectionOptions(finalize, &connection->user, &connection->tls);
+  return finalize;
+}
+
 // The subcommands that bring a node into a cluster.
 struct Joins {
   CLI::App* join;
@@ -478,6 +489,7 @@ int Main(int argc, char** argv) {
   const Changes changes = AddChanges(&app, &connection);
   RecoverOptions recover_options;
   CLI::App* recover = AddRecover(&app, &recover_options, &connection);
+  CLI::App* finalize = AddFinalize(&app, &address, &connection);
   const Described described = AddDescribed(&app);
 
   CLI11_PARSE(app, argc, argv);
@@ -495,6 +507,7 @@ int Main(int argc, char** argv) {
   if (*hot) return RunHot(address, hot_keys, connection);
   if (*repair) return RunRepair(address, is_deep, connection);
   if (*recover) return RunRecover(recover_options, connection);
+  if (*finalize) return RunFinalize(address, connection);
   if (*imports) return Import(*imports, import_options);
   if (*salvage) return Salvage(damaged_dir);
   if (*joins.join || *joins.replace) return RunJoin(join_options, connection);

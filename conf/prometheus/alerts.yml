@@ -40,6 +40,16 @@ groups:
           summary: "Data of {{ $labels.job }} is moving while a node is unreachable."
           action: If the move does not end, start that node, or run `kindred cancel`.
 
+      - alert: KindredUpgradeNotFinalized
+        expr: max by (job) (kindred_upgrade_finalized) == 0
+        for: 6h
+        labels: {severity: warning}
+        annotations:
+          summary: "The upgrade of {{ $labels.job }} is not finalized, so data format 6 is not used."
+          action: >-
+            When all nodes run the new release and you will not go back, run `kindred finalize`
+            (docs/install.md, Finalizing an upgrade).
+
       - alert: KindredNodeOutdated
         expr: kindred_outdated == 1
         for: 1m

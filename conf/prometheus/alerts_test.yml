@@ -79,6 +79,23 @@ tests:
               summary: "Data of kindred is moving while a node is unreachable."
               action: If the move does not end, start that node, or run `kindred cancel`.
 
+  - name: an upgrade may be tried out for some hours
+    interval: 4m
+    input_series:
+      - series: kindred_upgrade_finalized{job="kindred",instance="a"}
+        values: 0x105
+    alert_rule_test:
+      - {alertname: KindredUpgradeNotFinalized, eval_time: 5h, exp_alerts: []}
+      - alertname: KindredUpgradeNotFinalized
+        eval_time: 7h
+        exp_alerts:
+          - exp_labels: {job: kindred, severity: warning}
+            exp_annotations:
+              summary: "The upgrade of kindred is not finalized, so data format 6 is not used."
+              action: >-
+                When all nodes run the new release and you will not go back, run `kindred finalize`
+                (docs/install.md, Finalizing an upgrade).
+
   - name: an outdated node that is not refilled
     interval: 1m
     input_series:

@@ -45,6 +45,7 @@ void TestNode::Start(uint64_t now_ms) {
 }
 
 void TestNode::Install(const Topology& topology) {
+  shared_->cluster().NoteFounding();
   shared_->cluster().Install(topology);
   store_.Sync();
 }

@@ -1,9 +1,11 @@
 #!/usr/bin/env python3
 """roll.py RELEASED_BINARY [TEST...]: upgrades a loaded cluster of the last release to the binary in
-KINDRED_BINARY, node by node. No request may fail, and nothing may be lost."""
+KINDRED_BINARY, node by node, takes that back, upgrades again and finalizes. No request may fail, and
+nothing may be lost."""
 
 import json
 import os
+import random
 import sys
 import threading
 import time
@@ -16,8 +18,8 @@ from kindred import (BINARY, Client, Cluster, ReplyError, Server, free_port, inf
                      wait_until)
 from large_collections import TYPES, element, fill, is_whole, pages_of  # noqa: E402
 from load import Load  # noqa: E402
-from outages import (field, for_keys, kill, short_id, start_empty, tombstones, tool,  # noqa: E402
-                     wait_whole, zoned_cluster)
+from outages import (attempt, field, finalized, for_keys, kill, short_id,  # noqa: E402
+                     start_empty, tombstones, tool, wait_whole, zoned_cluster)
 from released_redis8 import check_redis8, redis8_keys, write_redis8  # noqa: E402
 
 RELEASED = ""
@@ -26,6 +28,11 @@ WRITERS = 4
 MOVE = "redis.call('decr', KEYS[1]) return redis.call('incr', KEYS[2])"
 # Each writer has a collection of each type. It begins with so many elements, on many pages.
 ELEMENTS = 5_000
+LARGE_KEYS = 100  # that are written once; each writer overwrites as many
+
+
+def large(number: int) -> bytes:
+    return random.Random(number).randbytes(100_000 if number % 7 == 0 else 10_000)
 
 
 def library(name: str) -> str:
@@ -83,6 +90,9 @@ class Writers:
 
         expect("OK", "set", f"new:{number}:{turn}", turn)
         expect(b"%d" % (turn % KEYS), "get", f"old:{turn % KEYS}")
+        expect(large(turn % LARGE_KEYS), "get", f"large:{turn % LARGE_KEYS}")
+        expect(large(turn - LARGE_KEYS) if turn >= LARGE_KEYS else None,
+               "set", f"large:{number}:{turn % LARGE_KEYS}", large(turn), "get")
         expect(turn + 1, "incr", f"counter:{number}")
         expect(turn + 1, "eval", MOVE, 2, f"from:{number}", f"to:{number}")
         replies = client.pipeline([("multi",), ("incr", f"{{t{number}}}a"),
@@ -113,6 +123,35 @@ def released_cluster(directory: str) -> Cluster:
     for server in cluster:
         server.binary = RELEASED
     return cluster.start()
+
+
+def released_directory(path: str) -> Server:
+    """A stopped node that can run either release. A new one would start finalized."""
+    server = Server(path, free_port())
+    server.binary = RELEASED
+    assert server.start().wait_ready().stop() == 0
+    server.binary = BINARY
+    return server
+
+
+def restart_with(binary: str, server: Server, cluster: Cluster, writers: Writers) -> None:
+    writers.use([other for other in cluster if other is not server])
+    assert server.stop() == 0
+    writers.work(200)
+    server.binary = binary
+    server.start().wait_ready()
+    cluster.wait_ready()
+    writers.work(200)
+    writers.use(list(cluster))
+    writers.work(200)
+
+
+def check_release_is_refused(server: Server, why: str, *options: str) -> None:
+    known = len(server.log_text()) if server.process else 0
+    server.binary = RELEASED
+    assert server.start(*options).process.wait(30.0) == 1
+    assert why in server.log_text()[known:], server.log_text()[known:]
+    server.binary = BINARY
 
 
 def protocols(servers: Any) -> set[str]:
@@ -177,6 +216,7 @@ def test_a_loaded_cluster_is_upgraded_node_by_node(directory: str) -> None:
     with cluster[0].client() as client:
         for start in range(0, KEYS, 1000):
             client.pipeline([("set", f"old:{i}", i) for i in range(start, start + 1000)])
+        client.pipeline([("set", f"large:{i}", large(i)) for i in range(LARGE_KEYS)])
         for number in range(WRITERS):
             fill_collections(cluster[0], number)
             client("json.set", f"document:{number}", "$", "[]")
@@ -193,16 +233,29 @@ def test_a_loaded_cluster_is_upgraded_node_by_node(directory: str) -> None:
                 names.append(f"name{len(names)}")
                 add_user_and_function(each, names[-1])
                 check_roster(cluster, names)
-            writers.use([other for other in cluster if other is not server])
-            assert server.stop() == 0
-            writers.work(200)
-            server.binary = BINARY
-            server.start().wait_ready()
-            cluster.wait_ready()
-            writers.work(200)
-            writers.use(list(cluster))
-            writers.work(200)
+            restart_with(BINARY, server, cluster, writers)
+        assert finalized(cluster) == {False}
+        for server in cluster:
+            restart_with(RELEASED, server, cluster, writers)
+        assert protocols(cluster) == oldest
+        check_roster(cluster, names)
+        for server in cluster[:2]:
+            restart_with(BINARY, server, cluster, writers)
+        code, said = attempt("finalize", cluster[0])
+        assert code == 1 and f"not upgraded: {short_id(cluster[2])}" in said, said
+        restart_with(BINARY, cluster[2], cluster, writers)
+        assert finalized(cluster) == {False}
+        tool("finalize", cluster[0])
+        wait_until(lambda: finalized(cluster) == {True})
+        writers.work(2 * WRITERS * LARGE_KEYS)
     assert not writers.failures, writers.failures
+    check_release_is_refused(Server(os.path.join(directory, "late"), free_port()),
+                             "the cluster is finalized", "--join-timeout", "3",
+                             "--join", f"127.0.0.1:{cluster[0].peer_port}")
+    assert cluster[1].stop() == 0
+    check_release_is_refused(cluster[1], "holds a database that is not Kindred's")
+    cluster[1].start().wait_ready()
+    cluster.wait_ready()
     assert protocols(cluster) == {info(cluster[0], "kindred")["peer_protocol"]}
     add_user_and_function(cluster[0], "upgraded")
     check_roster(cluster, names + ["upgraded"])
@@ -223,12 +276,14 @@ def test_a_loaded_cluster_is_upgraded_node_by_node(directory: str) -> None:
             assert json.loads(client("json.get", f"document:{number}")) == list(range(rounds))
             assert client("bf.mexists", f"filter:{number}", *range(rounds)) == [1] * rounds
             assert client("xlen", f"produced:{number}") == rounds
+            for turn in range(rounds)[-LARGE_KEYS:]:
+                assert client("get", f"large:{number}:{turn % LARGE_KEYS}") == large(turn)
     print(f"     {sum(writers.rounds)} rounds of requests, none failed")
 
 
 def test_nodes_of_either_release_join_a_cluster_of_the_other(directory: str) -> None:
     for name, first, second in (("a", RELEASED, BINARY), ("b", BINARY, RELEASED)):
-        member = Server(os.path.join(directory, f"member-{name}"), free_port())
+        member = released_directory(os.path.join(directory, f"member-{name}"))
         member.binary = first
         add_user_and_function(member.start().wait_ready(), "before")
         with member.client() as client:
@@ -246,10 +301,15 @@ def test_nodes_of_either_release_join_a_cluster_of_the_other(directory: str) -> 
         with joiner.client() as client:
             assert client("dbsize") == 500 + len(TYPES) + len(redis8_keys("before"))
             assert client("incr", "key:7") == 8
+        assert joiner.stop() == 0
+        joiner.binary = first  # a new node can go back, too
+        joiner.start().wait_ready()
+        wait_until(lambda j=joiner: field(j, "nodes_alive") == "2")
+        check_collections([joiner], "before")
 
 
 def test_each_release_opens_the_directory_of_the_other(directory: str) -> None:
-    server = Server(os.path.join(directory, "node"), free_port())
+    server = released_directory(os.path.join(directory, "node"))
     for number, binary in enumerate((BINARY, RELEASED, BINARY)):
         server.binary = binary
         fill_collections(server.start().wait_ready(), number)
@@ -369,7 +429,7 @@ def test_search_works_through_either_release(directory: str) -> None:
 
 
 def test_an_index_has_what_the_release_has_written(directory: str) -> None:
-    server = Server(os.path.join(directory, "node"), free_port())
+    server = released_directory(os.path.join(directory, "node"))
     add_user_and_function(server.start().wait_ready(), "before")
     with server.client() as client:
         client.pipeline([("ft.create", "docs", *indexes.SCHEMA), indexes.document(1)])

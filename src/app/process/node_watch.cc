@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "base/upgrade.h"
 #include "process/succession.h"
 #include "request/redundancy.h"
 #include "system/log.h"
@@ -26,6 +27,9 @@ constexpr std::chrono::seconds kTellEvery(10);
 constexpr std::chrono::seconds kTidyUpEvery(5);
 // By then a node that has met damage in the same moment has said so.
 constexpr std::chrono::seconds kSucceedAfter(2);
+// By then a node that has joined or returned has heard whether the cluster is finalized.
+constexpr std::chrono::seconds kTellUpgradeAfter(2);
+constexpr std::chrono::hours kTellUpgradeEvery(24);
 
 void ReportWallClock(ClusterState& cluster) {
   const auto offset_ms = static_cast<uint64_t>(WallClockOffsetMs());
@@ -48,6 +52,7 @@ void NodeWatch::Look() {
   LookAtLinks();
   LookAtDead();
   LookAtChange();
+  LookAtUpgrade();
   LookAtHints();
   LookAtDisk();
   LookAtDamage();
@@ -57,6 +62,22 @@ void NodeWatch::Look() {
 }
 
 milliseconds NodeWatch::pause() const { return is_nearly_full_ ? kLookOftenEvery : kWatchEvery; }
+
+void NodeWatch::LookAtUpgrade() {
+  const bool was_finalized = std::exchange(is_finalized_, shared_.cluster().is_finalized());
+  if (is_finalized_) {
+    if (!was_finalized) Log(LogLevel::kNotice, "the cluster is finalized at {}", kFinalizeEnables);
+    return;
+  }
+  const auto now = Clock::now();
+  if (was_finalized) tell_upgrade_at_ = now + kTellUpgradeAfter;
+  if (now < tell_upgrade_at_) return;
+  tell_upgrade_at_ = now + kTellUpgradeEvery;
+  Log(LogLevel::kNotice,
+      "the upgrade is not finalized, so nodes can go back to the previous release; `kindred "
+      "finalize` ends that, and enables {}",
+      kFinalizeEnables);
+}
 
 void NodeWatch::LookAtFilling() {
   const auto view = shared_.cluster().view();

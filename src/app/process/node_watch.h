@@ -42,6 +42,7 @@ class NodeWatch {
   void LookAtLinks();
   void LookAtDead();
   void LookAtChange();
+  void LookAtUpgrade();
   void LookAtHints();
   void LookAtDisk();
   void LookAtDamage();
@@ -62,6 +63,8 @@ class NodeWatch {
   std::shared_ptr<const ClusterView> last_view_;
   uint64_t filled_epoch_ = 0;
   Clock::time_point tell_filling_at_;
+  bool is_finalized_ = true;
+  Clock::time_point tell_upgrade_at_;
   uint64_t wrong_digests_ = 0;
   uint64_t hints_refused_ = 0, hints_given_up_ = 0;
   Clock::time_point tell_hints_at_;

@@ -1,6 +1,7 @@
 #include "tools/change.h"
 
 #include <chrono>
+#include <csignal>
 #include <cstdio>
 #include <optional>
 #include <string_view>
@@ -137,6 +138,20 @@ absl::StatusOr<RedisClient::Reply> AskForChange(RedisClient& client,
   }
   if (!reply.ok() || (*reply)->type != REDIS_REPLY_ERROR) return reply;
   return absl::FailedPreconditionError(ErrorOf(client.name(), **reply));
+}
+
+int RunFinalize(const std::string& address, const ConnectionOptions& connection) {
+  std::signal(SIGPIPE, SIG_IGN);  // a node that hangs up is an error, which is told
+  const auto where = ParseHostAndPort(address);
+  if (!where.ok()) return FailChange(std::string(where.status().message()));
+  auto client = connection.Open(*where, kChangeTimeoutMs);
+  if (!client.ok()) return FailChange(std::string(client.status().message()));
+  if (const auto greeting = client->AskText({"PING"}); !greeting.ok())
+    return FailChange(std::string(greeting.status().message()));
+  const auto reply = AskForChange(*client, {"KINDRED", "FINALIZE"});
+  if (!reply.ok()) return FailChange(std::string(reply.status().message()));
+  fmt::print("the upgrade is finalized; no node can go back to the previous release\n");
+  return 0;
 }
 
 int RunChange(const std::string& address, const std::vector<std::string>& words, bool only_plans,

@@ -63,6 +63,8 @@ struct ClusterStatus {
   int64_t blocked_by_move = 0;         // vnodes
   std::set<std::string> broken_links;  // as INFO tells them
   std::vector<std::string> sites;      // likewise
+  std::optional<bool> is_finalized;    // releases before 0.4.0 do not tell
+  std::string finalize_enables;
 };
 
 // Also a node behind a broken link, which the asked one shows as suspect.
@@ -160,6 +162,14 @@ void NoteSites(std::string_view info, ClusterStatus* status) {
   }
 }
 
+// If one member is finalized, the others are about to learn it.
+void NoteUpgrade(std::string_view info, ClusterStatus* status) {
+  const std::string finalized = FieldOf(info, "upgrade_finalized");
+  if (finalized.empty() || status->is_finalized.value_or(false)) return;
+  status->is_finalized = finalized == "1";
+  status->finalize_enables = FieldOf(info, "finalize_enables");
+}
+
 // What only the node itself knows.
 void AskNode(const ConnectionOptions& connection, NodeRow* node, ClusterStatus* status) {
   auto client = connection.Open(node->cluster_face, kStatusTimeoutMs);
@@ -192,6 +202,7 @@ void AskNode(const ConnectionOptions& connection, NodeRow* node, ClusterStatus* 
   NoteOutdated(*info, node->id, status);
   NoteBrokenLinks(*info, status);
   NoteSites(*info, status);
+  NoteUpgrade(*info, status);
   NoteNodes(*info, &status->nodes);
 }
 
@@ -218,6 +229,7 @@ absl::StatusOr<ClusterStatus> AskCluster(const HostAndPort& address,
   NoteOutdated(*info, FieldOf(*info, "node_id"), &status);
   NoteBrokenLinks(*info, &status);
   NoteSites(*info, &status);
+  NoteUpgrade(*info, &status);
   for (NodeRow& node : status.nodes) AskNode(connection, &node, &status);
   auto shards = face->Ask({"KINDRED", "PLACEMENT"});
   const auto error_of = [](const redisReply& reply) {
@@ -376,6 +388,12 @@ void Print(const ClusterStatus& status) {
   if (!hints.empty()) fmt::print("\n{}", KeptHintsText(hints));
   if (std::ranges::none_of(status.nodes, &NodeRow::is_outdated)) PrintKeptKeys(status.nodes);
   PrintQuorumWarnings(status.nodes);
+  if (!status.is_finalized.value_or(true)) {
+    fmt::print(
+        "\nThe upgrade is not finalized, so nodes can go back to the previous release.\n"
+        "When all run the new one, `kindred finalize` ends that, and enables\n{}.\n",
+        status.finalize_enables);
+  }
   fmt::print("{}", NextStepText(OutageOf(status)));
   if (status.slots_without_majority > 0) fmt::print("{}", LocalServiceText(status.sites));
 }
@@ -424,13 +442,16 @@ void PrintJson(const ClusterStatus& status) {
                      {"version", or_null(node.version)},
                      {"commit", or_null(node.commit)}});
   }
-  const Json json = {{"epoch", status.epoch},
-                     {"replicas", status.replicas},
-                     {"vnodes", status.vnodes},
-                     {"vnodes_without_majority", VnodesOf(status.slots_without_majority, status)},
-                     {"moving", status.is_moving},
-                     {"broken_links", status.broken_links.size()},
-                     {"nodes", nodes}};
+  const Json json = {
+      {"epoch", status.epoch},
+      {"replicas", status.replicas},
+      {"vnodes", status.vnodes},
+      {"vnodes_without_majority", VnodesOf(status.slots_without_majority, status)},
+      {"moving", status.is_moving},
+      {"broken_links", status.broken_links.size()},
+      {"upgrade_finalized", status.is_finalized.has_value() ? Json(*status.is_finalized) : Json()},
+      {"finalize_enables", or_null(status.finalize_enables)},
+      {"nodes", nodes}};
   PrintObject(json);
 }
 

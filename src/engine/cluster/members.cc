@@ -65,7 +65,7 @@ void Members::OnMessage(Peer from, LinkId link, Heartbeat message, const Turn& t
   if (turn.view->IsMember(from)) heartbeat_ms_[from] = turn.now_ms;
   // Also to a node that is about to join.
   if (turn.loop == 0 && !turn.view->is_alone() && !Sabotaged(deps_.settings.rules.tell_version)) {
-    turn.out->answers.push_back({link, 0, ClusterVersion{turn.view->peer_version()}});
+    turn.out->answers.push_back({link, 0, VersionToTell(*turn.view)});
   }
   turn.out->answers.push_back(
       {link, 0, HeartbeatOf<HeartbeatSeen>(message.id, message.clocks.asked_ms, turn)});
@@ -192,8 +192,12 @@ uint64_t Members::KeysHere() const {
 
 // The first topology may have come before the answer; then others may have written here already.
 std::string Members::WhyNotToJoin(const Turn& turn) const {
-  if (turn.view->members().size() > 1 || KeysHere() == 0) return {};
-  return "this node holds keys of its own; join with an empty directory";
+  if (turn.view->members().size() > 1) return {};
+  if (KeysHere() > 0) return "this node holds keys of its own; join with an empty directory";
+  // It would finalize the others' upgrade. Another loop may just have installed their topology.
+  if (deps_.cluster.finalized_format() != 0 && deps_.cluster.view()->is_alone())
+    return "this node has served a cluster of its own; join with an empty directory";
+  return {};
 }
 
 void Members::Join(Peer seed, const Turn& turn) {

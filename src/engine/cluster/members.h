@@ -111,6 +111,7 @@ class Members {
   }
   void OnMessage(Peer from, LinkId link, const GiveUpAsk& message, const Turn& turn);
   void OnMessage(Peer from, LinkId link, const GiveUpTell& message, const Turn& turn);
+  void OnClusterVersion(Peer from, const ClusterVersion& message);
   void OnLinkUp(Peer peer, const Turn& turn);
   void OnLinkDown(Peer peer, const Turn& turn);
   void OnTick(const Turn& turn);
@@ -216,6 +217,12 @@ class Members {
   void StartRecovery(const Joiner& asker, std::span<const std::string> named, const Turn& turn);
   void AskToGiveUp(Running::Step step, const Turn& turn);
   GiveUpTell GiveUp(const GiveUpAsk& ask, const Turn& turn);
+
+  // --- finalizing an upgrade (members_finalize.cc)
+  std::string Finalize(const Turn& turn);  // returns why not; empty: done
+  std::string WhyNotToFinalize(const ClusterView& view) const;
+  void FinalizeIfInUse();
+  ClusterVersion VersionToTell(const ClusterView& view) const;
 
   // --- which keys share a slot (members_colocation.cc)
   void StartColocation(const Joiner& asker, Colocation colocation, const Turn& turn);

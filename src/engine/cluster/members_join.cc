@@ -114,6 +114,10 @@ void Members::StartJoin(const Joiner& joiner, const JoinAsk& ask, const Turn& tu
   };
   if (node.id.size() != 40 || IsVacancy(node))
     return refuse("the joining node did not identify itself");
+  if (ask.version != 0 && deps_.cluster.is_finalized()) {
+    if (std::string why = deps_.cluster.WhyTooOld(ask.version); !why.empty())
+      return refuse(std::move(why));
+  }
   if (running_.has_value())
     return put_off("another node is joining at this moment, so this one waits for its turn");
   const auto replaced = FindReplaced(ask, view);
@@ -129,6 +133,7 @@ void Members::StartJoin(const Joiner& joiner, const JoinAsk& ask, const Turn& tu
     if (!target.ok()) return refuse(std::string(target.status().message()));
     const auto next = PlanMovesTo(*target, view);
     if (!next.ok()) return put_off(std::string(next.status().message()));
+    deps_.cluster.NoteFounding();
     return StartChange(joiner, *next, turn);
   }
   if (view.topology().is_recovering()) return put_off("a forced recovery is under way");

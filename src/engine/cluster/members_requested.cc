@@ -40,7 +40,7 @@ absl::StatusOr<std::vector<std::string>> WordsOf(const Request& request, const T
   }
   std::vector<std::string> words = {std::string(request.row->name.substr(kOwnCommand.size()))};
   for (size_t i = 2; i < request.args.size(); ++i) words.emplace_back(request.args[i]);
-  if (words.front() == "recover") return words;
+  if (words.front() == "recover" || words.front() == "finalize") return words;
   const auto wanted = PlanWanted(topology, words);
   if (!wanted.ok()) return wanted.status();
   return words;
@@ -129,6 +129,8 @@ void Members::TickRequested(const Turn& turn) {
 }
 
 void Members::AskToChange(std::vector<std::string> words, const Turn& turn) {
+  // The runner may be of the previous release.
+  if (words.size() == 1 && words[0] == "finalize") return EndOwnChange(Finalize(turn));
   Joiner client;
   client.is_own = true;
   client.passed_to = RunnerOf(*turn.view);

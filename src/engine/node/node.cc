@@ -329,7 +329,7 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
               members_.OnMessage(from, link, std::move(m), turn);
             },
             [&](DiskTrouble&) { shared_.cluster().OnDiskTrouble(from); },
-            [&](ClusterVersion& m) { shared_.cluster().OnClusterVersion(from, m.version); },
+            [&](ClusterVersion& m) { members_.OnClusterVersion(from, m); },
             [&](HeartbeatSeen& m) {
               link_watcher_.OnHeartbeatSeen(from, m, turn);
               members_.OnMessage(from, link, std::move(m), turn);

@@ -185,6 +185,13 @@ struct Rules {
   Rule await_build = true;     // an index answers when it is built
   Rule index_first = true;     // a new replica counts when its indexes are built
 
+  // Upgrades (tests/sim/finalize_test.cc).
+  Rule finalize_all_up = true;         // a member that is down may have gone back
+  Rule finalize_all_upgraded = true;   // as their own links have told
+  Rule learn_finalized = true;         // from any member
+  Rule only_founders_finalize = true;  // a new node that joins does not
+  Rule refuse_old_release = true;      // once the upgrade is finalized
+
   // Liveness (tests/sim/liveness_test.cc).
   Rule route_around = true;     // broken links (membership/broken_links.h)
   Rule repair_misses = true;    // at once (maintenance/catch_up.h)

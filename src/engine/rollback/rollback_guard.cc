@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/upgrade.h"
 #include "fmt/format.h"
 #include "membership/gossip.h"
 #include "request/awaited_members.h"
@@ -119,6 +120,11 @@ std::string RollbackGuard::JudgeLocked(std::string_view node_id, const LinkHisto
   if (!is_behind && !are_they_behind) return {};
   return fmt::format("the data directory of node {} is older than what that node has told before",
                      is_behind ? cluster_.self_id() : id);
+}
+
+// A new node links with the previous release, whose cluster it may be about to join.
+std::string RollbackGuard::AdmitVersion(uint8_t version) const {
+  return cluster_.finalized_format() == kFormatAfterFinalize ? cluster_.WhyTooOld(version) : "";
 }
 
 bool RollbackGuard::Refuses(std::string_view node_id) const {

@@ -66,6 +66,7 @@ class RollbackGuard final : public LinkVetter {
   RollbackGuard(const Settings& settings, Store& store, ClusterState& cluster,
                 const Identity& identity);
 
+  std::string AdmitVersion(uint8_t version) const override;
   LinkHistory Tell(std::string_view node_id) override;
   std::string Admit(std::string_view node_id, const LinkHistory& theirs) override;
   bool Refuses(std::string_view node_id) const override;

@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/hex.h"
 #include "base/hybrid_clock.h"
+#include "base/upgrade.h"
 #include "replica/stored_group.h"
 #include "store/keys.h"
 #include "topology/planner.h"
@@ -23,6 +24,7 @@ constexpr char kTimeKey[] = "time";
 constexpr char kRosterKey[] = "roster";
 constexpr char kPeerVersionsKey[] = "peer-versions";
 constexpr char kDigestsLifeKey[] = "digests-life";
+constexpr char kNewLifeKey[] = "new-life";
 constexpr char kSuccessorVoteKey[] = "successor-vote";
 constexpr char kMajoritiesLifeKey[] = "majorities-life";
 constexpr char kOldDigestsKey[] = "digests";  // older releases wrote it at a clean shutdown
@@ -66,6 +68,12 @@ bool ReadIdentity(std::string_view bytes, Identity* identity) {
   return known && in.ok() && identity->self.id.size() == 40;
 }
 
+bool ReadFinalizedFormat(std::string_view text, uint8_t* format) {
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), *format);
+  return error == std::errc() && end == text.data() + text.size() &&
+         *format <= kFormatAfterFinalize;
+}
+
 bool ReadEntry(const Entry& entry, Booted* booted) {
   Identity& identity = booted->identity;
   const std::string_view key = entry.key, value = entry.value;
@@ -80,6 +88,8 @@ bool ReadEntry(const Entry& entry, Booted* booted) {
     return ReadTime(value, &identity.clock);
   }
   if (key == kDigestsLifeKey) return ReadTime(value, &booted->digests_life);
+  if (key == kNewLifeKey) return ReadTime(value, &booted->new_life);
+  if (key == kFinalizedFormatKey) return ReadFinalizedFormat(value, &identity.finalized_format);
   if (key == kPeerVersionsKey) {
     identity.peer_versions = PeerVersions::Decode(value);
     return true;
@@ -212,6 +222,10 @@ bool ForgetOwnCluster(Store& store, const Identity& identity) {
   Batch forget;
   forget.digests.push_back(kForgetDigests);
   forget.DeleteRange(Column::kSearch, kIndexBuildsKey, kIndexDataEnd);
+  if (identity.finalized_format != 0) {
+    forget.Delete(Column::kMeta, std::string(kFinalizedFormatKey));
+    forget.Put(Column::kMeta, kNewLifeKey, TimeEntry(identity.life));
+  }
   store.Commit(std::move(forget));
   for (const Column column : {Column::kRecords, Column::kExpiry, Column::kHints}) {
     DeleteFrom(store, column, [](std::string_view) { return true; });
@@ -236,6 +250,12 @@ Batch RosterBatch(const Roster& roster) { return MetaBatch(kRosterKey, roster.En
 
 Batch PeerVersionsBatch(const PeerVersions& versions, const Topology& topology) {
   return MetaBatch(kPeerVersionsKey, versions.Encode(topology));
+}
+
+void AddFinalizedFormat(uint8_t format, Batch* batch) {
+  batch->Delete(Column::kMeta, kNewLifeKey);
+  if (format != 0)
+    batch->Put(Column::kMeta, std::string(kFinalizedFormatKey), std::to_string(format));
 }
 
 Batch SuccessorVoteBatch(uint64_t epoch, std::string_view vote) {
@@ -282,12 +302,15 @@ absl::StatusOr<Booted> Boot(Store& store, const BootOptions& options, uint64_t n
     batch = TopologyBatch(identity.topology);
   }
   ForgetAfterDowngrade(store, identity.life, &batch);
+  identity.is_new =
+      !identity.lived_before || (booted.new_life != 0 && booted.new_life == identity.life);
   identity.life = std::max({identity.life + 1, identity.clock, TimeOfMs(now_ms)});
   // Times that are named after it would wrap around.
   if (identity.life > INT64_MAX) return absl::DataLossError("a stored time is damaged");
   batch.Put(Column::kMeta, kLifeKey, TimeEntry(identity.life));
   batch.Put(Column::kMeta, kDigestsLifeKey, TimeEntry(identity.life));
   batch.Put(Column::kMeta, kMajoritiesLifeKey, TimeEntry(identity.life));
+  if (identity.is_new) batch.Put(Column::kMeta, kNewLifeKey, TimeEntry(identity.life));
   if (!has_digests) batch.digests.push_back(kForgetDigests);
   if (booted.was_clean) {
     batch.Delete(Column::kMeta, kCleanKey);

@@ -13,6 +13,9 @@
 //         group/[dot]   -> Guarded (replica/undecided_groups.h)
 //         roster        -> Roster::Encode
 //         peer-versions -> PeerVersions::Encode
+//         finalized-format -> store/keys.h
+//         new-life      -> [1][life u64]: the last life in which the node was new
+//                          (ClusterState::is_new). An older release does not renew it.
 //         successor-vote -> cluster/successor_vote.h; timelines/witness_state.h has further entries
 //         digests-life  -> [1][life u64]: the last life that has kept the digests of slots. A
 //                          release that does not keep them begins a life without it.
@@ -48,6 +51,7 @@ struct Booted {
   uint64_t sequence = 0;  // of the start's batch
   bool was_clean = false;
   uint64_t digests_life = 0;
+  uint64_t new_life = 0;
   uint64_t set_back_at = 0;  // the cluster's time when a clock that was set back was last noted
 };
 
@@ -62,6 +66,7 @@ Identity StoredIdentity(std::span<const Entry> meta);
 // A node that was alone, and is to join others, brings nothing along: by what it remembers of its
 // own cluster a flush that it has seen would end their keys, and an epoch larger than theirs their
 // membership. It is itself all the same, and its users stay until it has joined.
+// If it was finalized it becomes a new node again, so that it does not finalize their upgrade.
 //
 // False, and nothing is changed, if it was not alone, or holds keys. True: it has to boot anew.
 // REQUIRES: as Boot, and batches become durable by themselves.
@@ -76,6 +81,8 @@ Batch TimeBatch(uint64_t time);
 Batch FlushedBatch(uint8_t db, uint64_t time);
 Batch RosterBatch(const Roster& roster);
 Batch PeerVersionsBatch(const PeerVersions& versions, const Topology& topology);
+// The node is no longer new, and its cluster has finalized `format`; 0: none.
+void AddFinalizedFormat(uint8_t format, Batch* batch);
 
 }  // namespace kindred
 

@@ -18,6 +18,8 @@ ClusterState::ClusterState(const Deps& deps, const Identity& identity)
       topology_(std::make_shared<const Topology>(identity.topology)),
       peer_ids_({identity.self.id}),
       peer_versions_(identity.peer_versions),
+      finalized_format_(identity.finalized_format),
+      is_new_(identity.is_new && identity.topology.nodes().size() == 1),
       liveness_(deps.settings.loops, deps.settings.suspect_after_ms) {
   RebuildViewLocked();  // no other thread knows of it yet
   deps_.stripes.SetAlone(view_->has_single_copies());
@@ -263,6 +265,7 @@ uint64_t ClusterState::InstallLocked(Topology topology) {
   const Batch stored = TopologyBatch(*topology_);
   for (size_t i = 0; i < stored.size(); ++i)
     batch.Put(stored[i].column, stored[i].key, std::string(stored[i].value));
+  if (view_->is_alone() && topology_->nodes().size() > 1) EnterClusterLocked(&batch);
   const uint64_t sequence = deps_.store.Commit(std::move(batch));
   RebuildViewLocked();
   return sequence;

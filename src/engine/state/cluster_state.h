@@ -7,6 +7,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -67,6 +68,23 @@ class ClusterState {
   void OnPeerVersion(std::string_view node_id, uint8_t version);
   // A member has told which version all members speak.
   void OnClusterVersion(Peer from, uint8_t version);
+  // Whether the node is this one, or its latest link has told this release's version or a later
+  // one.
+  bool IsUpgraded(std::string_view node_id) const;
+
+  // Finalizing an upgrade (cluster/members_finalize.cc). The format is the stored one; 0: none.
+  uint8_t finalized_format() const;
+  // The node has always been alone, and has never run an older release. It counts as finalized, but
+  // has not stored that, because it may yet join a cluster that is not.
+  bool is_new() const;
+  bool is_finalized() const;
+  void Finalize();
+  void FinalizeIfNew();
+  // If this node is new, the cluster that it is about to found starts finalized.
+  void NoteFounding();
+  void OnFinalizedFormat(Peer from, uint8_t format);
+  // Why a finalized cluster refuses a node of this peer protocol; empty: it does not.
+  std::string WhyTooOld(uint8_t version) const;
 
   // The members' clocks. A member whose clock is off, or that waits, is treated as suspect.
   void OnWallClock(uint64_t wall_ms, uint64_t now_ms);  // this node's own
@@ -124,6 +142,8 @@ class ClusterState {
   bool IsPausedLocked() const { return paused_ || deps_.time.is_meeting(); }
   Topology WithOwnAddress(const Topology& topology) const;
   uint64_t InstallLocked(Topology topology);
+  void FinalizeLocked(uint8_t format);
+  void EnterClusterLocked(Batch* batch);
   bool GetsVnodesBack(const Topology& next) const;
   bool IsDisplacedNow(std::string_view record_key) const;
 
@@ -143,6 +163,9 @@ class ClusterState {
   std::vector<std::string> peer_ids_;  // by Peer
   PeerVersions peer_versions_;
   uint8_t version_to_join_ = 0;  // of the cluster that this node is about to join
+  uint8_t finalized_format_;
+  bool is_new_;
+  std::map<Peer, uint8_t> formats_to_join_;  // as told while this node is alone
   Liveness liveness_;
   std::vector<ClusterView::Cut> cuts_;
   std::vector<bool> aside_;  // by Peer: for its clock, when the view was made

@@ -32,7 +32,9 @@ struct Identity {
   std::vector<UndecidedGroup> groups;
   Roster roster;
   PeerVersions peer_versions;
-  uint64_t timeline = 0;  // of this start
+  uint8_t finalized_format = 0;  // 0: none is stored
+  bool is_new = false;           // see ClusterState::is_new
+  uint64_t timeline = 0;         // of this start
   WitnessState witness;
   std::string successor_vote;         // as it is stored
   std::vector<DigestChange> digests;  // of the slots that are known

@@ -122,10 +122,18 @@ function* outages() {
   }
 }
 
+function* upgrade() {
+  const { upgrade_finalized: finalized, finalize_enables: enables } = ownInfo();
+  if (finalized !== "0") return;
+  yield { tone: "warn", title: "The upgrade is not finalized",
+          text: `nodes can still go back to the previous release; kindred finalize ends that, and enables ${enables}` };
+}
+
 function* activities() {
   yield* outages();
   yield* disasters();
   yield* rebalancing();
+  yield* upgrade();
   for (const node of cluster.nodes.filter((each) => each.info)) {
     if (node.info.filling === "1") yield* filling(node);
     else if (node.repair.length > 0) yield* repairing(node);

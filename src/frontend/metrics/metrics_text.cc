@@ -179,6 +179,8 @@ void AddClusterMetrics(const MetricFacts& facts, Metrics& metrics) {
       .Add(facts.redundancy.short_of_copy);
   metrics.Gauge("vnodes_moving", "Vnodes that are moving to other nodes.")
       .Add(facts.redundancy.moving);
+  metrics.Gauge("upgrade_finalized", "Whether the upgrade to this release is finalized.")
+      .Add(info.is_finalized);
   metrics.Gauge("filling", "Whether this node is receiving data that it is to hold.")
       .Add(info.is_filling);
   metrics.Counter("filled_keys_total", "Keys received in moves, or after a lost disk.")

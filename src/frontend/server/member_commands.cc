@@ -159,6 +159,8 @@ constexpr SessionCommand kMemberCommands[] = {
     Wanted("kindred|replicas", 3, "Sets the number of replicas of each key.", "replicas:integer"),
     Wanted("kindred|rebalance", 2, "Redistributes the data according to the nodes' weights.", {}),
     Wanted("kindred|cancel", 2, "Undoes the change whose data is moving.", {}),
+    Wanted("kindred|finalize", 2,
+           "Finalizes an upgrade: enables new data formats, and ends the way back.", {}, "0.4.0"),
     {.row = {.name = "kindred|plan",
              .arity = -3,
              .flags = kFlagAdmin | kFlagNoScript | kFlagStale,

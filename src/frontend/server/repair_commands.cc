@@ -78,6 +78,8 @@ constexpr std::string_view kRepairHelp[] = {
     "    Undo the change whose data is moving.",
     "PLAN <change>",
     "    Tell what one of these would move, and change nothing.",
+    "FINALIZE",
+    "    Enable the data formats of this release. No node can go back to the previous one then.",
     "RECOVER [FORCE [<node> ...] | KEEP-OLD]",
     "    Tell what is lost with the unreachable nodes. FORCE gives them up for good.",
     "    KEEP-OLD accepts nodes whose data has gone back in time.",

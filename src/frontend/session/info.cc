@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "base/quoted.h"
+#include "base/upgrade.h"
 #include "clients/modules.h"
 #include "command/handler_tools.h"
 #include "fmt/format.h"
@@ -330,6 +331,10 @@ void KindredSection(const InfoFacts& facts, Lines lines) {
       "vnodes_held", facts.vnodes_held)("vnodes_primary", facts.vnodes_primary);
   lines("peer_protocol", uint64_t{kMessageVersion})("cluster_peer_protocol",
                                                     facts.cluster_peer_version);
+  lines("upgrade_finalized", facts.is_finalized ? 1 : 0);
+  lines("finalized_format",
+        uint64_t{facts.is_finalized ? kFormatAfterFinalize : kFormatBeforeFinalize});
+  lines("finalize_enables", facts.is_finalized ? std::string_view() : kFinalizeEnables);
   lines("vnodes_to_compare", facts.vnodes_to_compare)("healed_keys", facts.healed_keys)(
       "settled_keys", facts.settled_keys)("reaped_pages", facts.reaped_pages);
   lines("staged_pages", facts.staged_pages);

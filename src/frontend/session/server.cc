@@ -597,6 +597,7 @@ void Server::FillCluster(InfoFacts* facts) {
   facts->node_id = shared_.cluster().self_id();
   facts->epoch = view->epoch();
   facts->cluster_peer_version = view->peer_version();
+  facts->is_finalized = shared_.cluster().is_finalized();
   facts->nodes = view->members().size();
   for (Peer peer : view->members()) facts->nodes_alive += view->alive(peer) ? 1 : 0;
   facts->vnodes = view->topology().vnode_count();

@@ -15,6 +15,7 @@ constexpr uint8_t kPeerVersionsFormat = 1;
 
 bool PeerVersions::Set(std::string_view node_id, uint8_t version) {
   linked_.emplace(node_id);
+  told_[std::string(node_id)] = version;
   return std::exchange(by_node_[std::string(node_id)], version) != version;
 }
 
@@ -37,6 +38,11 @@ uint8_t PeerVersions::Lowest(const Topology& topology, std::string_view self_id,
     lowest = std::min(lowest, found == by_node_.end() ? oldest : std::max(oldest, found->second));
   }
   return lowest;
+}
+
+uint8_t PeerVersions::ToldBy(std::string_view node_id) const {
+  const auto found = told_.find(node_id);
+  return found == told_.end() ? uint8_t{0} : found->second;
 }
 
 std::string PeerVersions::Encode(const Topology& topology) const {

@@ -36,6 +36,9 @@ class PeerVersions {
   // to counts as `oldest`. So does an even older one, which cannot link until it is upgraded.
   uint8_t Lowest(const Topology& topology, std::string_view self_id, uint8_t oldest) const;
 
+  // What the node's latest link has told since this process started; 0 if it has had none.
+  uint8_t ToldBy(std::string_view node_id) const;
+
   // The members' versions only.
   std::string Encode(const Topology& topology) const;
   // Of bytes that do not decode nothing is known: links tell it again.
@@ -43,7 +46,8 @@ class PeerVersions {
 
  private:
   std::map<std::string, uint8_t, std::less<>> by_node_;
-  std::set<std::string, std::less<>> linked_;  // not stored
+  std::set<std::string, std::less<>> linked_;         // not stored
+  std::map<std::string, uint8_t, std::less<>> told_;  // likewise
 };
 
 }  // namespace kindred

@@ -114,6 +114,7 @@ struct LinkReport {
 // goes with the answer to a heartbeat.
 struct ClusterVersion {
   uint8_t version = 0;
+  uint8_t finalized_format = 0;  // extension of version 31; 0: no upgrade was finalized
 };
 
 // Follows a heartbeat whose `refuses_writes` is for the disk, and not for a start or a shutdown.

@@ -105,7 +105,13 @@ void Handshake::Refuse(std::string sentence, std::string* out) {
 
 bool Handshake::TakeVersion(std::string_view nonce, std::string* out) {
   peer_version_ = MessageVersionOfNonce(nonce);
-  if (peer_version_ >= settings_.oldest_message_version) return true;
+  if (peer_version_ >= settings_.oldest_message_version) {
+    if (settings_.vetter == nullptr) return true;
+    std::string why = settings_.vetter->AdmitVersion(peer_version_);
+    if (why.empty()) return true;
+    Refuse(std::move(why), out);
+    return false;
+  }
   Refuse(fmt::format("a node of peer protocol {} links with {} and later, not with {}: "
                      "upgrade through {}",
                      settings_.message_version, settings_.oldest_message_version, peer_version_,

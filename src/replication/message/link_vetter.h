@@ -5,6 +5,7 @@
 #ifndef KINDRED_MESSAGE_LINK_VETTER_H_
 #define KINDRED_MESSAGE_LINK_VETTER_H_
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -14,6 +15,9 @@ namespace kindred {
 
 class LinkVetter {
  public:
+  // Asked first, before any proof: why a node with this version of the peer protocol is refused.
+  // Empty: it is not.
+  virtual std::string AdmitVersion(uint8_t version) const = 0;
   virtual LinkHistory Tell(std::string_view node_id) = 0;
   // Why the link is refused, in one sentence; empty: it is not.
   virtual std::string Admit(std::string_view node_id, const LinkHistory& theirs) = 0;

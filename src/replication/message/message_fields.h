@@ -317,6 +317,11 @@ void Extension(auto& io, Is<Settle> auto& settle) { io.List("marks", settle.mark
 inline bool HasExtension(const JoinAsk& ask) { return ask.version != 0; }
 void Extension(auto& io, Is<JoinAsk> auto& ask) { io.Number("version", ask.version); }
 
+inline bool HasExtension(const ClusterVersion& told) { return told.finalized_format != 0; }
+void Extension(auto& io, Is<ClusterVersion> auto& told) {
+  io.Number("finalized-format", told.finalized_format);
+}
+
 // --- many keys
 
 void Fields(auto& io, Is<ScanAsk> auto& ask) {

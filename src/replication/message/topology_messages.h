@@ -25,7 +25,7 @@ struct JoinAsk {
   uint64_t id = 0;
   NodeInfo node;
   std::string replaces = {};  // whose place it wants: the beginning of an id; empty: see members.h
-  uint8_t version = 0;        // extension: of the joiner's peer protocol, which 0.3.0 reads
+  uint8_t version = 0;        // extension: of the joiner's peer protocol
 };
 // The answer to it, and to a ChangeAsk.
 struct JoinTell {

@@ -36,6 +36,10 @@ inline constexpr char kFormatOfStrings = 3;
 inline constexpr char kFormatOfCollections = 4;
 inline constexpr char kFormatOfRedis8 = 5;
 
+// In `meta`: the data format that the cluster has finalized, in decimal. The store raises the
+// directory to that format before it writes the entry. Deleting the entry does not lower it again.
+inline constexpr std::string_view kFinalizedFormatKey = "finalized-format";
+
 // In the place of a time in `expiry`: the record's siblings are to be merged (causal/record.h).
 inline constexpr uint64_t kMergeDueMs = 1;
 

@@ -78,10 +78,11 @@ def test_all_log_in_as_the_given_user(directory):
         as_admin("hot", address)
         as_admin("repair", address)
         as_admin("recover", address)
+        as_admin("finalize", address)
         assert "WRONGPASS" in run_binary("cancel", address, "--user", "nobody")[2]
         assert "no change is in progress" in run_binary("cancel", address, "--user", "admin")[2]
         untried.discard("cancel")
-        for command in ("cancel", "recover"):
+        for command in ("cancel", "recover", "finalize"):
             assert "NOPERM" in run_binary(command, address, "--user", "watcher")[2], command
         lost = id_at(at(third))
         assert "would move" in as_admin("leave", address, lost, "--plan")
@@ -105,6 +106,7 @@ def test_version_info_and_status_name_the_same_build(directory):
     assert status == {
         "epoch": int(info(server, "kindred")["epoch"]), "replicas": 1, "vnodes": 16,
         "vnodes_without_majority": 0, "moving": False, "broken_links": 0,
+        "upgrade_finalized": True, "finalize_enables": None,
         "nodes": [{"id": node_id, "address": address, "cluster_port": server.cluster_port,
                    "state": "alive", "zone": None, "first_replica_vnodes": 16,
                    "replica_vnodes": 16, "keys": 1, "version": version, "commit": commit}]}, status

@@ -22,6 +22,10 @@ def field(server: Server, name: str) -> str:
     return info(server, "kindred")[name]
 
 
+def finalized(servers: Cluster | list[Server]) -> set[bool]:
+    return {field(server, "upgrade_finalized") == "1" for server in servers}
+
+
 def short_id(server: Server) -> str:
     return field(server, "node_id")[:8]
 

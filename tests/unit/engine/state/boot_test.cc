@@ -68,6 +68,19 @@ TEST_F(BootTest, AnEmptyDirectoryIsAClusterOfOne) {
   EXPECT_LE(booted.sequence, store_.durable());
 }
 
+TEST_F(BootTest, ANodeIsNewUntilAnOlderReleaseHasRun) {
+  EXPECT_TRUE(Started().identity.is_new);
+  const Identity identity = Started().identity;
+  EXPECT_TRUE(identity.is_new);
+  const Batch later = TimeBatch(identity.life + 1);
+  Batch older_start;
+  older_start.Put(Column::kMeta, "life", std::string(later[0].value));
+  store_.Commit(std::move(older_start));
+  store_.Sync();
+  EXPECT_FALSE(Started().identity.is_new);
+  EXPECT_FALSE(Started().identity.is_new);
+}
+
 TEST_F(BootTest, AnActorsUpperHalfNamesItsNode) {
   const Identity identity = Started().identity;
   const std::string prefix = identity.self.id.substr(0, 8);

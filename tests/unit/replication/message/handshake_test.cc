@@ -76,6 +76,9 @@ void ExpectRefused(const Opening& opening, std::string_view why) {
 }
 
 struct FakeVetter final : LinkVetter {
+  std::string AdmitVersion(uint8_t version) const override {
+    return version < kMessageVersion ? "the cluster is finalized" : "";
+  }
   LinkHistory Tell(std::string_view) override { return {.position = position}; }
   std::string Admit(std::string_view, const LinkHistory& theirs) override {
     heard = theirs.position;
@@ -91,6 +94,17 @@ HandshakeSettings VettedBy(FakeVetter& vetter, char id, std::string secret = "")
   HandshakeSettings settings = SettingsOf(id, std::move(secret));
   settings.vetter = &vetter;
   return settings;
+}
+
+TEST(Handshake, BothSidesLearnWhyTheVetterRefusesAVersion) {
+  FakeVetter vetter;
+  HandshakeSettings old = VettedBy(vetter, 'a');
+  old.message_version = kOldestMessageVersion;
+  Opening dials(old, VettedBy(vetter, 'b')), is_dialed(VettedBy(vetter, 'b'), old);
+  for (Opening* opening : {&dials, &is_dialed}) {
+    opening->Run();
+    ExpectRefused(*opening, "the cluster is finalized");
+  }
 }
 
 TEST(Handshake, ARefusedDialerStillHearsTheAcceptersHistory) {
