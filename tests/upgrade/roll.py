@@ -407,11 +407,12 @@ def test_an_old_node_restarts_while_a_member_is_down(directory: str) -> None:
         end()
         old.start()
         cluster.wait_ready(alive=2)
-        assert set(for_keys(old, "incr", "KEY")) == {2 * count + 1}
-        assert set(for_keys(new, "incr", "KEY")) == {2 * count + 2}
-        for server in (old, new):
-            refusals = for_keys(server, "with", "w", "all", "incr", "KEY")
-            assert all(str(reply).startswith("NOQUORUM") for reply in refusals), refusals
+        for value, server in enumerate((old, new), 2 * count + 1):
+            replies = set(map(str, for_keys(server, "incr", "KEY")))
+            assert replies == {str(value)}, replies
+            # Such a write may take effect although it fails, so it writes what is there.
+            errors = set(map(str, for_keys(server, "with", "w", "all", "set", "KEY", str(value))))
+            assert all(error.startswith("NOQUORUM") for error in errors), errors
     absent.binary = BINARY
     start_empty([absent], [old])
     wait_whole(cluster.servers, b"4")
