@@ -29,7 +29,7 @@ namespace kindred {
 inline constexpr size_t kLogAheadBytes = size_t{256} << 10;
 // The zeros double the bytes that reach the device. While writes are this large on average, that
 // costs more than it saves, and the log just grows.
-inline constexpr size_t kLargeLogWriteBytes = size_t{32} << 10;
+inline constexpr size_t kLargeLogWriteBytes = size_t{8} << 10;
 
 // With and without the zeros. Both live as long as the process.
 rocksdb::Env* LogAheadEnv();

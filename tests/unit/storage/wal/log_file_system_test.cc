@@ -54,7 +54,7 @@ TEST(LogFileSystem, ALogIsZerosBehindWhatWasWritten) {
   EXPECT_GE(EndOf(after), EndOf(before) + 1000);
   EXPECT_EQ(after.substr(0, EndOf(before)), before.substr(0, EndOf(before)));
 
-  for (int i = 0; i < 100; ++i) CommitNow(*store, PutBatch("k", std::string(10'000, 'v')));
+  for (int i = 0; i < 200; ++i) CommitNow(*store, PutBatch("k", std::string(5000, 'v')));
   EXPECT_EQ(fs::file_size(log) % kLogAheadBytes, 0u);
   EXPECT_GT(fs::file_size(log), 1'000'000u);
 }
@@ -65,10 +65,10 @@ TEST(LogFileSystem, LargeWritesGetNoZerosUntilSmallOnesFollow) {
   const std::string log = LogIn(directory / "data");
   for (int i = 0; i < 12; ++i) CommitNow(*store, PutBatch("large", std::string(100'000, 'v')));
   EXPECT_EQ(fs::file_size(log), EndOf(BytesOf(log)));
-  for (int i = 0; i < 12; ++i) CommitNow(*store, PutBatch("small", std::to_string(i)));
+  for (int i = 0; i < 24; ++i) CommitNow(*store, PutBatch("small", std::to_string(i)));
   EXPECT_EQ(fs::file_size(log) % kLogAheadBytes, 0u);
   CopyAll(directory / "data", directory / "crashed");
-  EXPECT_EQ(ValueOf(*OpenAndStart(directory / "crashed"), "small"), "11");
+  EXPECT_EQ(ValueOf(*OpenAndStart(directory / "crashed"), "small"), "23");
 }
 
 TEST(LogFileSystem, OneWriteMayBeLargerThanWhatWasThere) {
