@@ -156,7 +156,7 @@ tsan:  ## Run tests of every kind of thread under ThreadSanitizer
 sim: deps-build-test  ## Replay one simulated run (SEED=42), or run a swarm (SEEDS=20000)
 	$(configure_tests)
 	$(build) --target kindred_sim
-	build/tests/sim/kindred_sim $(if $(SEEDS),--swarm --seeds $(SEEDS) --jobs $(JOBS),--seed $(SEED))
+	build/tests/sim/kindred_sim --swarm $(if $(SEEDS),--seeds $(SEEDS) --jobs $(JOBS),--seed $(SEED))
 
 upgrade-test: build deps-test  ## Build the last release, and roll a loaded cluster from it to this build
 	tests/upgrade/build_release.sh $(RELEASE) $(JOBS)

@@ -93,7 +93,8 @@ foreach(path IN LISTS unit_paths)
     if(folder STREQUAL "json")
       target_link_libraries(unit_json PRIVATE nlohmann_json::nlohmann_json)
     endif()
-    kindred_test(unit_${folder} "unit;check" 120 unit_${folder})
+    # At their low priority they may wait minutes for a core.
+    kindred_test(unit_${folder} "unit;check" 600 unit_${folder})
   endif()
 endforeach()
 

@@ -3,6 +3,7 @@
 
 import base64
 import errno
+import os
 import pathlib
 import re
 import sys
@@ -66,8 +67,11 @@ def test_a_store_that_is_behind_shows_it(directory):
     disk.fail("stall", errno.EIO, files=".blob")
     with Console(server) as console, server.client() as client:
         console.wait_for(STATES, ["Alive"])
-        while info(server, "kindred")["write_throttled_ms"] == "0":
-            client("set", "key", "v" * 500_000)
+        for number in range(1000):
+            client("set", number % 150, os.urandom(500_000))
+            if info(server, "kindred")["write_throttled_ms"] != "0":
+                break
+        client("del", 0)
         console.wait_for(STATES, ["Throttled"])
         wait_until(lambda: re.search(r"B dead", " ".join(console.texts("#nodes small"))))
         disk.end()

@@ -41,7 +41,7 @@ int main(int argc, char** argv) {
   bool twice = false;
   CLI::App app("Kindred's simulator");
   auto* one = app.add_option("--seed", seed, "replay this seed and print what happens");
-  app.add_option("--seeds", seeds, "run that many seeds");
+  app.add_option("--seeds", seeds, "run that many seeds")->excludes(one);
   app.add_option("--from", from, "the first of them")->capture_default_str();
   std::vector<uint64_t> also;
   app.add_option("--also", also, "and these: seeds that have found something once");
@@ -62,7 +62,11 @@ int main(int argc, char** argv) {
   options.hashes_messages = twice;
 
   if (!left_out.empty() && !kindred::LeaveOut(left_out, &options)) {
-    std::fprintf(stderr, "there is no rule %s\n", left_out.c_str());
+    std::fprintf(stderr, "there is no rule %s in tests/sim/variants.h\n", left_out.c_str());
+    return 2;
+  }
+  if (seeds == 0 && also.empty() && one->count() == 0) {
+    std::fprintf(stderr, "there is no seed to run\n");
     return 2;
   }
   const auto options_of = [&](uint64_t number) {

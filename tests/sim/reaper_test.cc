@@ -7,6 +7,7 @@
 
 #include "request/locate.h"
 #include "tests/sim/operator.h"
+#include "tests/sim/sabotage.h"
 #include "tests/sim/world.h"
 
 namespace kindred {
@@ -48,6 +49,28 @@ TEST(Reaping, SparesATreeThatAMajorityNames) { EXPECT_TRUE(SurvivesAPrimaryWitho
 
 TEST(Reaping, ByTheOwnCopyAloneDestroysIt) {
   EXPECT_FALSE(SurvivesAPrimaryWithoutItsRoot({.confirm_owners = false}));
+}
+
+// The reaper makes its passes while pages are staged, and no root names them yet.
+std::string WrongStagedCopy(uint64_t seed, const Rules& rules) {
+  WorldOptions options;
+  options.rules = rules;
+  options.calm = options.collections = true;
+  Operator op(seed, options);
+  std::vector<std::string> push = {"rpush", "list"};
+  push.resize(42, std::string(60, 'x'));
+  op.Ask(0, push);
+  const std::string elements = op.Ask(0, {"lrange", "list", "0", "-1"});
+  for (int copies = 0; copies < 100; ++copies) {
+    if (op.Ask(0, {"copy", "list", "copy", "replace"}) != ":1\r\n") continue;
+    const std::string copied = op.Ask(0, {"lrange", "copy", "0", "-1"});
+    if (copied != elements) return "the copy is " + copied;
+  }
+  return {};
+}
+
+TEST(ReapingSabotage, AStagedTreeStaysWhileItHasItsAnchor) {
+  EXPECT_TRUE(IsCaughtWithin(40, &Rules::heed_anchors, WrongStagedCopy));
 }
 
 // A flush reaches the nodes only after a later write, which has kept most pages of the list.

@@ -55,9 +55,9 @@ TEST(SabotageSearch, NeedsSeveralSeedsThatPassWithTheRule) {
 // GuardInOrder has its story in frame_receiver_test.cc, and RefuseAlone and UnchangedUnderLease in
 // golden/frame_test.cc.
 // The rules for members that are down have theirs in outage_test.cc.
-// CheckReads needs write skew, which batch_test.cc has. ConfirmOwners has its story in
-// reaper_test.cc. LocalAcks has its story in sites_test.cc, HeedPolls in settler_test.cc, and
-// StandInActors in stand_in_edits_test.cc. The rules of retries have theirs in
+// CheckReads needs write skew, which batch_test.cc has. ConfirmOwners, FlushTrees and HeedAnchors
+// have their stories in reaper_test.cc. LocalAcks has its story in sites_test.cc, HeedPolls in
+// settler_test.cc, and StandInActors in stand_in_edits_test.cc. The rules of retries have theirs in
 // golden/retry_test.cc. ForgetShares, QueueLarge, QueueAcrossLoops, CountAfterVerdicts and GiveWay
 // have theirs in golden/transaction_test.cc, AwaitShareReplicas in decisions_test.cc,
 // RunAfterArrival in group_queue_test.cc, and SettlePresent in vnode_generation_test.cc.
@@ -92,8 +92,7 @@ INSTANTIATE_TEST_SUITE_P(
         Variant{"AckNoPending", true, 2000}, Variant{"NackNoPending", true, 2000},
         Variant{"KeepRequestId", true, 4000}, Variant{"RestoreDeltas", false, 2000},
         Variant{"CheckPages", false, 2000}, Variant{"RootWithPages", false, 2000},
-        Variant{"VoidMissedPages", false, 2000}, Variant{"FlushTrees", false, 2000},
-        Variant{"HeedAnchors", false, 2000}, Variant{"WatchSources", false, 2000},
+        Variant{"VoidMissedPages", false, 2000}, Variant{"WatchSources", false, 2000},
         Variant{"PruneSources", false, 2000}, Variant{"MergeEdits", false, 2000},
         Variant{"LocalBase", false, 500}, Variant{"LocalReads", false, 500},
         Variant{"LocalPlainOnly", false, 500}, Variant{"StreamMerges", false, 500},

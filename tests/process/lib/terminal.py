@@ -65,7 +65,7 @@ class Terminal:
         for name in ("kindred", "tests"):
             os.symlink(os.path.join(os.path.dirname(BINARY), name),
                        os.path.join(directory, "build", name))
-        for name in ("Makefile", "conf"):
+        for name in ("Makefile", "conf", "tests"):
             os.symlink(os.path.join(ROOT, name), os.path.join(directory, name))
         self.commands = 0
         # redis-cli writes as for a person if it takes its output for a terminal.

@@ -1,3 +1,4 @@
+// Not among the tests of base/, which run as the server does: without tracking its locks.
 #include "base/checked_mutex.h"
 
 #include <gtest/gtest.h>
