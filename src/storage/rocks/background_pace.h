@@ -12,6 +12,9 @@
 // smaller memtables (7 to 65 ms). The kernel's SCHED_IDLE does as much, but whatever else runs on
 // the machine could then starve a flush (2026-11-23).
 //
+// Large values cost the disk more than the cores, and a burst of them holds up the log's syncs. So
+// while clients write, a job writes large values only a few times as fast as they do.
+//
 // RocksDB offers no place to rest in but its filter of keys, so that is what this is: a filter that
 // keeps every key, and also serves rocks/blob_relocation.h. The log's recovery at the start does
 // not pass through it.
@@ -51,6 +54,8 @@ class BackgroundPace : public rocksdb::CompactionFilterFactory {
   void set_throttled(bool is_throttled) { is_throttled_ = is_throttled; }
   void Rest();
 
+  void NoteCommitted(uint64_t bytes) { committed_.fetch_add(bytes, std::memory_order_relaxed); }
+
   // How often background work has rested.
   uint64_t rests() const { return rests_.load(std::memory_order_relaxed); }
 
@@ -65,12 +70,15 @@ class BackgroundPace : public rocksdb::CompactionFilterFactory {
   // Whether a memtable waits for another one's flush, so much is to be compacted that writes will
   // be slowed down before long, or they are.
   bool IsBehind() const;
+  // How many bytes of large values a job may write for each that is committed; 0: any number.
+  double BytesPerCommitted(bool relocates) const;
 
   std::atomic<uint64_t> pending_bytes_max_;
   std::atomic<rocksdb::DB*> db_{nullptr};
   std::atomic<double> urgency_{0};
   std::atomic<bool> is_throttled_{false};
   std::atomic<uint64_t> rests_{0};
+  std::atomic<uint64_t> committed_{0};
 };
 
 }  // namespace kindred

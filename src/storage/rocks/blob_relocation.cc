@@ -23,8 +23,9 @@ constexpr uint8_t kPlainBlobIndex = 1;
 constexpr uint64_t kBlobHeaderBytes = 32;
 
 constexpr size_t kVersionsAtOnce = 256;
+constexpr uint64_t kReadAheadBytes = 512u << 10;  // more would hold up the syncs of the log
 
-thread_local const BlobRelocation* current_relocation = nullptr;
+thread_local BlobRelocation* current_relocation = nullptr;
 
 // A compaction reads one blob at a time, which would leave the device mostly idle.
 void StartReading(const std::string& path, uint64_t offset, uint64_t bytes) {
@@ -45,7 +46,7 @@ BlobRelocation::BlobRelocation(const Files& files, std::string from)
 
 BlobRelocation::~BlobRelocation() { current_relocation = nullptr; }
 
-const BlobRelocation* BlobRelocation::Current() { return current_relocation; }
+BlobRelocation* BlobRelocation::Current() { return current_relocation; }
 
 rocksdb::Status BlobRelocation::ListMore(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* column,
                                          const std::string& last) {
@@ -63,7 +64,7 @@ rocksdb::Status BlobRelocation::ListMore(rocksdb::DB& db, rocksdb::ColumnFamilyH
   next_ = versions.back().user_key;  // which may have older versions
   if (next_ == versions.front().user_key) {
     // To move the blob of a hot key in vain costs less than to list all of its versions.
-    keys_.insert(next_);
+    keys_.emplace(next_, bytes_);
     next_ += '\0';
   }
   return status;
@@ -74,9 +75,18 @@ void BlobRelocation::Add(const std::string& key, std::string_view blob_index) {
   if (in.U8() != kPlainBlobIndex) return;
   const auto file = files_.find(in.Varint());
   const uint64_t offset = in.Varint(), size = in.Varint(), head = kBlobHeaderBytes + key.size();
-  if (!in.ok() || file == files_.end() || !keys_.insert(key).second) return;
+  if (!in.ok() || file == files_.end() || !keys_.emplace(key, bytes_).second) return;
   bytes_ += head + size;
-  StartReading(file->second, offset - head, head + size);
+  blobs_.push_back({&file->second, offset - head, head + size});
+}
+
+void BlobRelocation::ReadAhead(std::string_view key) {
+  const uint64_t until = keys_.at(AsKey(key)) + kReadAheadBytes;
+  for (; requested_ < blobs_.size() && requested_bytes_ < until; ++requested_) {
+    const Blob& blob = blobs_[requested_];
+    StartReading(*blob.path, blob.offset, blob.bytes);
+    requested_bytes_ += blob.bytes;
+  }
 }
 
 }  // namespace kindred

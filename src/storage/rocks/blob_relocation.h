@@ -16,8 +16,9 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <vector>
 
-#include "absl/container/flat_hash_set.h"
+#include "absl/container/flat_hash_map.h"
 
 namespace kindred {
 
@@ -32,13 +33,15 @@ class BlobRelocation {
   BlobRelocation& operator=(const BlobRelocation&) = delete;
 
   // Of this thread; null if it has none.
-  static const BlobRelocation* Current();
+  static BlobRelocation* Current();
 
-  // Looks at a few more keys, up to and with `last`. The kernel begins to read their blobs.
+  // Looks at a few more keys, up to and with `last`.
   rocksdb::Status ListMore(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* column,
                            const std::string& last);
 
   bool Moves(std::string_view key) const { return keys_.contains(AsKey(key)); }
+  // The kernel begins to read the blobs of this key and of a few more. REQUIRES: Moves(key)
+  void ReadAhead(std::string_view key);
   bool empty() const { return keys_.empty(); }
   uint64_t bytes() const { return bytes_; }
   const std::string& from() const { return from_; }
@@ -46,14 +49,23 @@ class BlobRelocation {
   const std::string& next() const { return next_; }
 
  private:
+  struct Blob {
+    const std::string* path;
+    uint64_t offset;
+    uint64_t bytes;
+  };
+
   static absl::string_view AsKey(std::string_view key) { return {key.data(), key.size()}; }
   void Add(const std::string& key, std::string_view blob_index);
 
   const Files& files_;
   const std::string from_;
   std::string next_;
-  absl::flat_hash_set<std::string> keys_;
+  absl::flat_hash_map<std::string, uint64_t> keys_;  // with the bytes that are listed before each
   uint64_t bytes_ = 0;
+  std::vector<Blob> blobs_;  // in the order of their keys
+  size_t requested_ = 0;     // of those
+  uint64_t requested_bytes_ = 0;
 };
 
 }  // namespace kindred
