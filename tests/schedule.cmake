@@ -14,7 +14,7 @@ set(KINDRED_SIDE_BY_SIDE
   json_and_bloom search_twin search_cluster search_definitions redis_compat_search s3 migrate valkey_server_commands
   startup_import disk_damage swapdb avg_ttl key_events report redis_settings refusals
   released_data older_peers install package surroundings config links subcommands command_list
-  pushes queued_commands cold_reads)
+  headers finalize pushes queued_commands cold_reads)
 
 # These are left to `make test-long`: a whole test, or with test:pattern the cases whose names match.
 # Every feature keeps a case with real processes in `make test`.

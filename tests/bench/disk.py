@@ -9,6 +9,9 @@
   restart     memory, disk and the time to start after a kill, with a tenth of the keys and with all
   reference   loads --gigabytes of 10 kB values, then sends four GETs to a SET at a fixed rate
   deletion    what stays on the disk when 1 GB of large values is deleted, and the node is idle
+  jobs        what three nodes with 600 MB each read for jobs that need no large value
+
+With --kvrocks, `reference` measures $KVROCKS instead, with blob files and a synced log.
 
 Bytes written are those of the whole device, so nothing else should write to it.
 Values cannot be compressed. All is on the loopback address, and is gone when the script ends.
@@ -28,6 +31,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "process/lib"))
 import kindred  # noqa: E402  (the path has to be set first)
+from servers import Kvrocks  # noqa: E402
+from small_jobs import small_jobs  # noqa: E402
 
 LOAD = pathlib.Path(kindred.BINARY).parent / "tests" / "bench" / "kindred_load"
 KEY_BYTES = 16
@@ -211,6 +216,12 @@ def device_bytes(folder: str) -> int:
     return int(figures.read_text().split()[6]) * 512
 
 
+def stolen_seconds() -> float:
+    """That a virtual machine's cores have waited for its host, on average."""
+    ticks = int(pathlib.Path("/proc/stat").read_text().split()[8])
+    return ticks / os.sysconf("SC_CLK_TCK") / os.cpu_count()
+
+
 def used_bytes(server: kindred.Server) -> int:
     """The data directory, with files that are deleted but still open."""
     total = bytes_of(server, "*")
@@ -223,7 +234,11 @@ def used_bytes(server: kindred.Server) -> int:
 
 def reference(folder: str, options: argparse.Namespace) -> None:
     parts, set_every = 10, 5
-    server = kindred.Cluster(folder, 1, ("--cache-bytes", options.cache_bytes)).start()[0]
+    if options.kvrocks:
+        server = Kvrocks(f"{folder}/kvrocks", kindred.free_port(), "--rocksdb.enable_blob_files",
+                         "yes", "--rocksdb.write_options.sync", "yes").start().wait_ready()
+    else:
+        server = kindred.Cluster(folder, 1, ("--cache-bytes", options.cache_bytes)).start()[0]
     options.keys = int(options.gigabytes * 1e9 / options.value_bytes / parts)
     live = parts * options.keys * options.value_bytes
     targets = [f"{server.port}=key{part}:" for part in range(parts)]
@@ -234,9 +249,9 @@ def reference(folder: str, options: argparse.Namespace) -> None:
         row(f"{part * live / parts / 1e9:.2f}", f"{result['rate'] * options.value_bytes / 1e6:.0f}",
             f"{(device_bytes(folder) - before) / result['operations'] / options.value_bytes:.2f}")
     head("minute", "op/s", "p50 ms", "p99 ms", "written per byte", "most space per byte",
-         "throttled ms")
+         "throttled ms", "CPU stolen")
     for minute in range(1, options.minutes + 1):
-        before, peak = device_bytes(folder), 0
+        before, stolen, peak = device_bytes(folder), stolen_seconds(), 0
         with ThreadPoolExecutor(1) as beside:
             running = beside.submit(load, server, options, "mixed", "--set-every", set_every,
                                     "--rate", options.rate, "--seconds", 60, targets=targets)
@@ -248,8 +263,10 @@ def reference(folder: str, options: argparse.Namespace) -> None:
         stored = result["operations"] / set_every * options.value_bytes
         row(minute, f"{result['rate']:,.0f}", f"{result['p50_ms']:.1f}", f"{result['p99_ms']:.1f}",
             f"{(device_bytes(folder) - before) / stored:.2f}", f"{peak / live:.2f}",
-            kindred.info(server, "kindred").get("write_throttled_ms", "-"))
-    print(f"\nRocksDB stalled writes {server.log_text().count('ing writes because')} times.")
+            kindred.info(server, "kindred").get("write_throttled_ms", "-"),
+            f"{(stolen_seconds() - stolen) / 60:.0%}")
+    print(f"\nRocksDB stalled writes {server.log_text().count('ing writes because')} times.",
+          f"The most memory was {peak_mib(server)} MiB.")
 
 
 def deletion(folder: str, options: argparse.Namespace) -> None:
@@ -265,10 +282,20 @@ def deletion(folder: str, options: argparse.Namespace) -> None:
         row(f"{seconds} s after DEL", used_bytes(server) // 10**6)
 
 
+def jobs(folder: str, options: argparse.Namespace) -> None:
+    options.keys, options.value_bytes = 60_000, 10_000
+    cluster = kindred.Cluster(folder, 3, ("--cache-bytes", "128mb")).start()
+    load(cluster[0], options, "set", "--fill")
+    head("job", "MB read by all nodes")
+    for job, read in small_jobs(cluster, small_keys=20_000, quiet_s=3):
+        row(job, f"{read / 1e6:,.0f}")
+
+
 def main():
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # which ends the servers
     trials = {trial.__name__: trial
-              for trial in (compaction, space, expiry, values, memory, restart, reference, deletion)}
+              for trial in (compaction, space, expiry, values, memory, restart, reference, deletion,
+                            jobs)}
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("trial", choices=trials)
@@ -278,6 +305,7 @@ def main():
     parser.add_argument("--minutes", type=int, default=4, help="likewise")
     parser.add_argument("--rate", type=int, help="a second; space: 5000, reference: 10000")
     parser.add_argument("--gigabytes", type=float, default=6, help="reference")
+    parser.add_argument("--kvrocks", action="store_true", help="reference")
     parser.add_argument("--nodes", type=int, default=1, help="expiry")
     options = parser.parse_args()
     is_reference = options.trial == "reference"

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "loop/read_page.h"
+#include "store/header.h"
 #include "store/keys.h"
 #include "topology/slot.h"
 
@@ -326,7 +327,8 @@ std::string TestNode::StoredRecord(std::string_view key, uint8_t db) {
   std::string value;
   const std::string record_key =
       RecordKeyOf({shared_->cluster().view()->topology().SlotOf(key), Hash32(key), db, key});
-  return store_.Load(Column::kRecords, record_key, &value) == Found::kFound ? value : std::string();
+  store_.Load(Column::kRecords, record_key, &value);
+  return std::string(WithoutHeader(value));
 }
 
 }  // namespace kindred

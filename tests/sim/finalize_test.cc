@@ -2,62 +2,12 @@
 #include <gtest/gtest.h>
 
 #include <string>
-#include <utility>
 
-#include "store/keys.h"
-#include "tests/sim/operator.h"
 #include "tests/sim/sabotage.h"
+#include "tests/sim/upgraded_cluster.h"
 
 namespace kindred {
 namespace {
-
-// Three members whose upgrade is not finalized, and the new node 3.
-class UpgradedCluster : public Operator {
- public:
-  UpgradedCluster(uint64_t seed, const Rules& rules)
-      : Operator(seed, Operator::Servers(3, rules, /*joiner=*/true)) {
-    for (size_t node = 0; node < 4; ++node) world().CrashNode(node);
-    for (size_t node = 0; node < 3; ++node) {
-      Batch batch;
-      batch.Delete(Column::kMeta, std::string(kFinalizedFormatKey));
-      world().node(node).store().Commit(std::move(batch));
-      world().node(node).store().Sync();
-    }
-    for (size_t node = 0; node < 4; ++node) world().StartNode(node);
-    Wait(2);
-  }
-
-  Shared& shared(size_t node) { return world().node(node).shared(); }
-  std::string Finalize(size_t node) { return Change(node, {"finalize"}).value_or("no answer"); }
-  bool Joins(size_t node, size_t members) {
-    for (int tries = 0; tries < 10 && !IsMember(node); ++tries) {
-      Join(node, 0);
-      Wait(1);
-    }
-    return WaitUntil([&] { return IsHealthy(0, members); }, 30);
-  }
-  // What the four disks hold a little later, such as "666-".
-  std::string Formats() {
-    Wait(2);
-    std::string formats;
-    for (size_t node = 0; node < 4; ++node) {
-      std::string format;
-      const Found found =
-          world().node(node).store().Load(Column::kMeta, kFinalizedFormatKey, &format);
-      formats += found == Found::kFound ? format : "-";
-    }
-    return formats;
-  }
-  std::string UnlessFormatsAre(const std::string& wanted) {
-    const std::string formats = Formats();
-    return formats == wanted ? "" : "the formats are " + formats;
-  }
-  std::string UnlessRefusedFor(const std::string& reason, size_t node) {
-    const std::string why = Finalize(0);
-    if (!why.ends_with(reason + IdOf(node).substr(0, 8))) return "the refusal is '" + why + "'";
-    return UnlessFormatsAre("----");
-  }
-};
 
 TEST(Finalize, IsIdempotentAndSurvivesACrashOfAll) {
   UpgradedCluster cluster(1, {});
@@ -71,13 +21,31 @@ TEST(Finalize, IsIdempotentAndSurvivesACrashOfAll) {
   EXPECT_EQ(cluster.Finalize(0), "");
 }
 
-TEST(Finalize, ANewNodeStoresItOnlyOnceItHoldsKeys) {
+TEST(Finalize, ANewNodeUsesTheNewFormatUntilItJoinsAClusterThatDoesNot) {
   UpgradedCluster cluster(1, {});
+  const auto bodies = [&] {
+    return cluster.world().node(3).store().Scan({Column::kBodies, {}, {}}).size();
+  };
   EXPECT_TRUE(cluster.shared(3).cluster().is_finalized());
   EXPECT_EQ(cluster.Finalize(3), "");
   EXPECT_EQ(cluster.Formats(), "----");
-  EXPECT_EQ(cluster.Ask(3, {"set", "key", "value"}), "+OK\r\n");
+  cluster.Ask(3, {"set", "key", "value"});
+  EXPECT_EQ(bodies(), 1u);
+  cluster.Ask(3, {"del", "key"});
+  ASSERT_TRUE(cluster.Joins(3, 4));
+  for (int i = 0; i < 20; ++i) cluster.Ask(3, {"set", std::to_string(i), "value"});
+  EXPECT_EQ(bodies(), 0u);
+  EXPECT_EQ(cluster.Finalize(3), "");
+  cluster.Wait(2);
+  EXPECT_GT(bodies(), 0u);
+}
+
+TEST(Finalize, ANodeThatWasFinalizedAloneJoinsWithoutFinalizingOthers) {
+  UpgradedCluster cluster(1, {});
+  cluster.shared(3).cluster().Finalize();
   EXPECT_EQ(cluster.Formats(), "---6");
+  EXPECT_TRUE(cluster.Joins(3, 4));
+  EXPECT_EQ(cluster.Formats(), "----");
 }
 
 TEST(FinalizeSabotage, AMemberThatIsDownMayHaveGoneBack) {

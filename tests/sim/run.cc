@@ -9,6 +9,7 @@
 #include "causal/record.h"
 #include "replica/stored_entries.h"
 #include "request/locate.h"
+#include "store/header.h"
 #include "tests/sim/lincheck.h"
 #include "tests/sim/rest.h"
 #include "tests/sim/workload.h"
@@ -85,6 +86,21 @@ std::string KeptTombstone(World& world, const std::map<std::string, std::string>
   if (!world.settling() || !world.healing()) return {};
   for (const auto& [key, bytes] : stored) {
     if (!bytes.empty() && LiveValues(bytes).empty()) return "the tombstone of " + key + " stays";
+  }
+  return {};
+}
+
+std::string WrongHeader(World& world) {
+  for (size_t i = 0; i < world.size(); ++i) {
+    MemoryStore& store = world.node(i).store();
+    size_t headers = 0;
+    for (const auto& [key, value] : store.Scan({Column::kRecords, {}, {}, SIZE_MAX, SIZE_MAX})) {
+      headers += HasHeader(value) ? 1 : 0;
+      if (!DecodeStoredRecord(value).has_value())
+        return "node " + std::to_string(i) + " has a header that disagrees with its body";
+    }
+    if (store.Scan({Column::kBodies, {}, {}, SIZE_MAX, SIZE_MAX}).size() != headers)
+      return "node " + std::to_string(i) + " has a body without a header";
   }
   return {};
 }
@@ -264,6 +280,7 @@ RunResult RunSeed(uint64_t seed, const WorldOptions& options) {
         workload.locks().Wrong(),
         workload.local_keys().Wrong(LiveValues(stored[LocalKeys::Keys().front()])),
         workload.user_changes().Wrong(),
+        WrongHeader(world),
         WrongDigest(world),
         world.refused_link(),
         world.split_epoch(),

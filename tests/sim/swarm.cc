@@ -46,6 +46,7 @@ constexpr WorldFeature kFeatures[] = {
     {"documents", &WorldOptions::documents, "with collections: JSON documents and Bloom filters",
      0},
     {"loops", &WorldOptions::loops, "each node has two event loops", 0},
+    {"headers", &WorldOptions::headers, "records of a few bytes are stored with headers", 0.5},
 };
 
 }  // namespace

@@ -137,6 +137,8 @@ inline constexpr RuleName kRuleNames[] = {
     {"LocalAcks", &Rules::local_acks},
     {"LocalReads", &Rules::local_reads},
     {"LocalPlainOnly", &Rules::local_plain_only},
+    {"RenewHeaders", &Rules::renew_headers},
+    {"DeleteBodies", &Rules::delete_bodies},
 };
 
 // False: there is no such rule.
@@ -219,6 +221,7 @@ inline bool LeaveOut(std::string_view name, WorldOptions* options) {
                         Sabotaged(rules.clean_first);
     options->moves = Sabotaged(rules.fill_moved) || Sabotaged(rules.clean_first);
     options->users = Sabotaged(rules.roster_by_majority) || Sabotaged(rules.roster_told_first);
+    if (Sabotaged(rules.renew_headers) || Sabotaged(rules.delete_bodies)) options->headers = true;
     options->patterns = Sabotaged(rules.hold_displaced);
     options->lost_disks = Sabotaged(rules.fill_first);
     if (Sabotaged(rules.hints_for_all))

@@ -114,6 +114,8 @@ struct WorldOptions {
   bool joiner = false;
   // Nodes learn each other's protocol versions from their links, as servers do.
   bool versions = false;
+  // Records of a few bytes already have a header and a body.
+  bool headers = false;
   // The nodes are in sites, which are cut off or die as a whole; clients mostly use LOCAL_QUORUM
   // (local_keys.h). Off, a seed's world is what it was without.
   bool sites = false;
@@ -188,7 +190,7 @@ class World {
   // No client is served before the node is a member, and has compared its clock.
   bool can_serve_clients(size_t index) const {
     return can_serve(index) && nodes_[index]->node().view().members().size() > 1 &&
-           (!options_.clocks ||
+           (!options_.clocks || Sabotaged(options_.rules.share_time) ||
             nodes_[index]->shared().time().TellClocks(0, NowMs(index)).time_ms != 0);
   }
 

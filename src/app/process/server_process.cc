@@ -313,7 +313,6 @@ absl::Status ServerProcess::EnterCluster() {
 
 // Clients get -LOADING until it has succeeded.
 absl::Status ServerProcess::ImportRedisFiles() {
-  shared_->cluster().FinalizeIfNew();  // so that the keys need no conversion later
   server_->loading().Begin(WallClockUs());
   listeners_.AcceptClients(*loops_[0]);
   auto next_look = Clock::now();

@@ -6,10 +6,12 @@
 
 #include "base/bytes.h"
 #include "causal/record.h"
+#include "disk/data_directory.h"
 #include "disk/rocks_store.h"
 #include "disk/salvage.h"
 #include "disk/successor.h"
 #include "fmt/format.h"
+#include "recover/rebuild_headers.h"
 #include "replica/stored_entries.h"
 #include "state/boot.h"
 #include "store/keys.h"
@@ -48,16 +50,16 @@ Counts CountAgain(Store& store) {
   const auto flushed = LoadFlushed(store);
   Counts counts;
   ScanRequest request;
+  request.omits_bodies = true;
   while (true) {
     const Page page = store.Scan(request);
     for (const Entry& entry : page) {
       const auto fields = SplitRecordKey(entry.key);
-      ByteReader bytes(entry.value);
-      Record record;
+      std::optional<RecordHeader> header = RecordHeader::Decode(entry.value);
       const bool counts_as_key = IsRecordKey(entry.key) && fields->db < kDatabases;
-      if (!counts_as_key || !Record::Decode(bytes, &record)) continue;
-      record = DropUpTo(std::move(record), flushed[fields->db]);
-      const Version* newest = Newest(record);
+      if (!counts_as_key || !header.has_value()) continue;
+      header->DropUpTo(flushed[fields->db]);
+      const Version* newest = Newest(header->outline());
       if (newest == nullptr || newest->kind == Kind::kTombstone) continue;
       counts.Apply({fields->slot, fields->db, 1, newest->expires_ms != kNever ? 1 : 0, false,
                     newest->expires_ms});
@@ -76,19 +78,28 @@ void SetCounts(const Counts& counts, const Counts& before, Batch* batch) {
   }
 }
 
+Batch NewSummaries(Store& store) {
+  Batch batch = WithoutCleanShutdown();
+  batch.digests.push_back(kForgetDigests);
+  batch.kept.push_back(kForgetKept);
+  batch.Delete(Column::kMeta, kSplitPositionKey);
+  batch.DeleteRange(Column::kSearch, kIndexBuildsKey, kIndexDataEnd);
+  SetCounts(CountAgain(store), store.LoadCounts(), &batch);
+  return batch;
+}
+
 // Opening it brings what the logs hold into tables, and ends the logs.
 absl::Status OpenOnce(const std::string& dir, RocksSettings settings) {
   settings.accepts_log_gaps = true;
   const auto store = RocksStore::Open(dir, settings);
   if (!store.ok()) return store.status();
-  Batch batch = WithoutCleanShutdown();
-  batch.digests.push_back(kForgetDigests);
-  batch.DeleteRange(Column::kSearch, kIndexBuildsKey, kIndexDataEnd);
-  SetCounts(CountAgain(**store), (*store)->LoadCounts(), &batch);
+  const auto commit = [&](Batch batch) {
+    return (*store)->WaitDurable((*store)->Commit(std::move(batch)), kSyncMax);
+  };
+  // Before the start, so that a file that cannot be read ends the run.
+  Batch headers = RebuildHeaders(**store);
   (*store)->Start({});
-  if ((*store)->WaitDurable((*store)->Commit(std::move(batch)), kSyncMax)) {
-    return absl::OkStatus();
-  }
+  if (commit(std::move(headers)) && commit(NewSummaries(**store))) return absl::OkStatus();
   return absl::UnavailableError(
       fmt::format("the data directory {} cannot be written to: {}", dir, (*store)->error()));
 }
@@ -103,11 +114,17 @@ absl::Status RunSalvage(const std::string& dir) {
   const RocksSettings settings;
   const auto logs = SalvageLogs(dir, settings);
   if (!logs.ok()) return logs.status();
-  if (logs->empty()) {
+  // Once the store has been opened, its logs no longer show that a run was cut short.
+  const std::string unfinished = dir + "/salvage.tmp";
+  if (logs->empty() && !std::filesystem::exists(unfinished, error)) {
     fmt::print("no log in {} is damaged; nothing was changed\n", dir);
     return absl::OkStatus();
   }
+  std::filesystem::create_directory(unfinished, error);
+  SyncDirectory(dir);
   if (absl::Status status = OpenOnce(dir, settings); !status.ok()) return status;
+  std::filesystem::remove(unfinished, error);
+  if (logs->empty()) fmt::print("an interrupted salvage of {} is now complete\n", dir);
   std::filesystem::remove_all(SuccessorDir(dir), error);  // which the cluster has not taken
   for (const SalvagedLog& log : *logs) {
     fmt::print(

@@ -110,9 +110,8 @@ void DisplacedKeys::OnScanned(const Page& page, const Turn& turn) {
 }
 
 void DisplacedKeys::Look(const Entry& entry, const Turn& turn) {
-  Record record = RecordOfEntry(entry);
-  record = DropUpTo(std::move(record), deps_.flushes.flushed(DbOf(entry.key)));
-  const bool lives = HasLiveVersion(record, turn.time_ms);
+  const RecordHeader header = HeaderOfEntry(entry, deps_.flushes.flushed(DbOf(entry.key)));
+  const bool lives = HasLiveVersion(header.outline(), turn.time_ms);
   if (turn.view->topology().colocation_change()->has_held) {
     if (!lives) Free(entry.key, turn);
   } else if (lives) {

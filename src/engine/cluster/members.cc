@@ -192,12 +192,8 @@ uint64_t Members::KeysHere() const {
 
 // The first topology may have come before the answer; then others may have written here already.
 std::string Members::WhyNotToJoin(const Turn& turn) const {
-  if (turn.view->members().size() > 1) return {};
-  if (KeysHere() > 0) return "this node holds keys of its own; join with an empty directory";
-  // It would finalize the others' upgrade. Another loop may just have installed their topology.
-  if (deps_.cluster.finalized_format() != 0 && deps_.cluster.view()->is_alone())
-    return "this node has served a cluster of its own; join with an empty directory";
-  return {};
+  if (turn.view->members().size() > 1 || KeysHere() == 0) return {};
+  return "this node holds keys of its own; join with an empty directory";
 }
 
 void Members::Join(Peer seed, const Turn& turn) {

@@ -221,7 +221,6 @@ class Members {
   // --- finalizing an upgrade (members_finalize.cc)
   std::string Finalize(const Turn& turn);  // returns why not; empty: done
   std::string WhyNotToFinalize(const ClusterView& view) const;
-  void FinalizeIfInUse();
   ClusterVersion VersionToTell(const ClusterView& view) const;
 
   // --- which keys share a slot (members_colocation.cc)

@@ -194,7 +194,6 @@ void Members::OnAgreed(const std::optional<Topology>& stands, const Turn& turn) 
 // A runner may have died after its change was agreed on, and before any node installed it. The next
 // change would find that out, but databases are not to be swapped days after a client has asked.
 void Members::OnSecond(const Turn& turn) {
-  FinalizeIfInUse();
   const ClusterView& view = *turn.view;
   if (view.is_alone() || running_.has_value() || view.topology().is_moving()) return;
   const std::optional<Topology> accepted = vote_.Accepted(view);

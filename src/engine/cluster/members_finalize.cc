@@ -5,8 +5,8 @@
 // with the answer to every heartbeat, and each member stores it, too. A node that went back in the
 // meantime is refused at the handshake, and can be upgraded again.
 //
-// A new node (ClusterState::is_new) stores the format when it founds a cluster, or holds keys of
-// its own. If it joins a cluster instead, it takes that cluster's format.
+// A new node (ClusterState::is_new) uses the new format at once, and stores it when it founds a
+// cluster. If it joins a cluster instead, it has no keys, and takes that cluster's format.
 #include <set>
 #include <string>
 
@@ -53,11 +53,6 @@ std::string Members::WhyNotToFinalize(const ClusterView& view) const {
   if (!old.empty()) why += fmt::format("; not upgraded: {}", ShortIdsOf(view, old));
   if (!down.empty()) why += fmt::format("; down or unhealthy: {}", ShortIdsOf(view, down));
   return why;
-}
-
-void Members::FinalizeIfInUse() {
-  const bool serves_alone = takes_joiners_ && join_state_ == JoinState::kNone;
-  if (serves_alone && deps_.cluster.is_new() && KeysHere() > 0) deps_.cluster.FinalizeIfNew();
 }
 
 }  // namespace kindred

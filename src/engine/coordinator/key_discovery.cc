@@ -8,6 +8,7 @@
 #include "coordinator/query_run.h"
 #include "request/locate.h"
 #include "resp/errors.h"
+#include "store/header.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -91,7 +92,7 @@ Record KeyDiscovery::OwnCopyOf(const std::string& record_key, uint32_t vnode) {
   std::string bytes;
   Record record;
   if (parts_.store.Load(Column::kRecords, record_key, &bytes) != Found::kFound) return {};
-  ByteReader in(bytes);
+  ByteReader in(WithoutHeader(bytes));
   if (!Record::Decode(in, &record)) return {};  // the real run meets the damage
   return DropUpTo(std::move(record), parts_.flushes.flushed(DbOf(record_key)));
 }

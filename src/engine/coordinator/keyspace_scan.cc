@@ -242,7 +242,7 @@ ScanTell Keyspace::PageOf(const AskedPage& asked, Page read) {
   for (Entry& entry : read) {
     if (entry.key >= until) break;
     if (FlaggedDbOf(entry.key) != ask.db) continue;
-    Record record = RecordOfEntry(entry);
+    Record record = HeaderOfEntry(entry).outline();
     page.items.push_back(ItemOfPage(std::move(entry.key), std::move(record)));
   }
   // What this replica keeps without showing it may be decided already. Who puts the pages of

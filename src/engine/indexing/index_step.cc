@@ -40,7 +40,8 @@ void IndexStep::IndexMarked() {
 }
 
 void IndexStep::IndexStored(const DbIndex& index, const std::string& from, size_t keys_max) {
-  const Page page = deps_.store.Scan({.from = from, .until = {}, .skip_to = SkipPages});
+  const Page page =
+      deps_.store.Scan({.from = from, .until = {}, .skip_to = SkipPages, .omits_bodies = true});
   next_ = page.next;
   keys_.clear();
   Documents documents;

@@ -10,6 +10,7 @@
 #include "replica/stored_entries.h"
 #include "request/document_command.h"
 #include "request/locate.h"
+#include "store/header.h"
 
 namespace kindred {
 
@@ -57,8 +58,12 @@ std::optional<Record> OwnDocuments::Shown(Stripe& stripe, const Entry* scanned,
                                                                         : entry->record;
   }
   if (scanned != nullptr && scanned->key == record_key_ && !stripe.stale().Has(record_key_)) {
-    lock.unlock();
-    return DecodeStoredRecord(scanned->value);
+    if (!HasHeader(scanned->value)) {
+      lock.unlock();
+      return DecodeStoredRecord(scanned->value);
+    }
+    const auto is_string = [](const Version& version) { return version.kind == Kind::kString; };
+    if (std::ranges::all_of(HeaderOfEntry(*scanned).outline().versions, is_string)) return Record();
   }
   const uint64_t ticket = stripe.loads().Begin(record_key_);
   lock.unlock();

@@ -17,6 +17,7 @@ Page ReadPage(Store& store, const Outbox::Scan& scan) {
   request.entries_max = scan.entries_max;
   request.bytes_max = scan.bytes_max;
   request.skip_to = scan.skip_to;
+  request.omits_bodies = !scan.wants_bodies;
   Page page = store.Scan(request);
   if (!scan.expiry) {
     // What is left of patches whose record a damaged log has lost.
@@ -29,7 +30,8 @@ Page ReadPage(Store& store, const Outbox::Scan& scan) {
     const auto fields = SplitExpiryKey(entry.key);
     keys.push_back(fields.has_value() ? fields->record_key : std::string_view());
   }
-  std::vector<std::string> records = store.LoadAll(Column::kRecords, keys);
+  std::vector<std::string> records =
+      scan.wants_bodies ? store.LoadAll(Column::kRecords, keys) : store.LoadHeaders(keys);
   for (size_t i = 0; i < page.size(); ++i) page[i].value = std::move(records[i]);
   return page;
 }

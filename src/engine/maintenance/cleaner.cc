@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "repair/anti_entropy.h"
+#include "replica/stored_entries.h"
+#include "store/header.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -93,6 +95,10 @@ void Cleaner::Free(const Page& page, const Turn& turn) {
     if (holds_[vnode]) continue;
     Stripe& stripe = deps_.stripes.OfVnode(vnode);
     std::lock_guard lock(stripe.mutex());
+    if (HasHeader(each.value) &&
+        stripe.WriteUnloaded(as_of_, each.key, HeaderOfEntry(each, stripe.flushed(DbOf(each.key))),
+                             {}))
+      continue;
     CachedRecord* entry = stripe.FindAsOf(as_of_, each.key, each.value);
     const bool is_free = entry != nullptr && entry->pins == 0;
     leaves_some_ = leaves_some_ || !is_free;

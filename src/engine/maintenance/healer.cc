@@ -22,8 +22,7 @@ constexpr size_t kToMendMax = 1000;   // that wait for it
 
 // Of a stored record, as it is after its database's flushes.
 SlotDigests::Item DigestItemOf(const Entry& entry, const FlushWatermarks& flushes) {
-  Record record = RecordOfEntry(entry);
-  return DigestItemOf(entry.key, DropUpTo(std::move(record), flushes.flushed(DbOf(entry.key))));
+  return DigestItemOf(entry.key, HeaderOfEntry(entry, flushes.flushed(DbOf(entry.key))).outline());
 }
 
 // What has died while a replica was away could not go (maintenance/settler.h). Counting these slots
@@ -279,6 +278,7 @@ void Healer::BeginCounts(uint32_t vnode, bool verifies) {
     const bool goes_on = !walks.empty() && walks.back().counts.back().first + 1u == slot;
     if (!goes_on) walks.push_back({SlotStart(slot), {}, 0, {}, 0, {}});
     walks.back().until = SlotStart(slot + 1);
+    walks.back().verifies = verifies;
     walks.back().counts.emplace_back(static_cast<uint16_t>(slot), count);
   }
   for (Walk& walk : walks) Start(std::move(walk));
@@ -465,7 +465,11 @@ void Healer::ReadPage(const Turn& turn) {
   if (walks_.empty() || !pages_.MayRead(turn)) return;
   const Walk& walk = walks_.front();
   const uint32_t entries = walk.ask.has_value() ? kAnswerEntries : kHealerPageEntries;
-  pages_.Read({.after = walk.after, .from = walk.from, .until = walk.until, .entries_max = entries},
+  pages_.Read({.after = walk.after,
+               .from = walk.from,
+               .until = walk.until,
+               .entries_max = entries,
+               .wants_bodies = walk.verifies},
               turn);
 }
 

@@ -99,6 +99,7 @@ class Healer : private AntiEntropy::Host {
     LinkId link = 0;
     std::optional<RangeAsk> ask;
     uint64_t id = 0;
+    bool verifies = false;  // it is a scrub, which reads the bodies too
   };
   // What a client has asked for.
   struct Requested {

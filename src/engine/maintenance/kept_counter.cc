@@ -14,8 +14,7 @@ namespace {
 constexpr uint32_t kCountPageEntries = 1000;
 
 size_t BytesOf(const Entry& entry, const FlushWatermarks& flushes) {
-  Record record = RecordOfEntry(entry);
-  return KeptBytesOf(entry.key, DropUpTo(std::move(record), flushes.flushed(DbOf(entry.key))));
+  return KeptBytesOf(entry.key, HeaderOfEntry(entry, flushes.flushed(DbOf(entry.key))));
 }
 
 }  // namespace
@@ -23,11 +22,22 @@ size_t BytesOf(const Entry& entry, const FlushWatermarks& flushes) {
 KeptCounter::KeptCounter(const Deps& deps)
     : deps_(deps), pages_(deps.waits, &deps.pacer, [this](Page&& page, const Turn& turn) {
         OnScanned(page, turn);
-      }) {}
+      }) {
+  std::lock_guard lock(deps_.stripes[0].mutex());
+  is_begun_ = is_counted_ = deps_.stripes[0].kept().is_counted();
+}
+
+void KeptCounter::Commit(const KeptChange& change) {
+  Batch batch;
+  batch.Reserve(0);  // or g++ 12 takes the move of its empty vectors for an uninitialised read
+  batch.kept.push_back(change);
+  deps_.store.Commit(std::move(batch));
+}
 
 void KeptCounter::OnTick(bool wanted, const Turn& turn) {
   if (pages_.is_reading()) return;  // what is read is of no use to another walk
   if (is_begun_ != wanted) {
+    if (is_counted_) Commit(kForgetKept);  // before the stripes stop storing their changes
     for (uint32_t index = 0; index < deps_.stripes.size(); ++index) {
       Stripe& stripe = deps_.stripes[index];
       std::lock_guard lock(stripe.mutex());
@@ -53,14 +63,20 @@ void KeptCounter::OnScanned(const Page& page, const Turn& turn) {
     by_stripe[deps_.stripes.IndexOf(vnode)].emplace_back(DbOf(entry.key),
                                                          BytesOf(entry, deps_.flushes));
   }
+  is_counted_ = page.next.empty();
+  if (is_counted_) Commit(kForgetKept);
   for (uint32_t index = 0; index < deps_.stripes.size(); ++index) {
     Stripe& stripe = deps_.stripes[index];
     std::lock_guard lock(stripe.mutex());
     for (const auto& [db, of_record] : by_stripe[index]) stripe.kept().Count(db, of_record);
     stripe.kept().Pass(page.next);
+    Batch batch;
+    if (is_counted_) stripe.kept().AddTotalsTo(&batch);
+    if (!batch.kept.empty()) deps_.store.Commit(std::move(batch));
   }
-  is_counted_ = page.next.empty();
+  if (is_counted_) Commit({.what = KeptChange::What::kComplete});
   next_key_ = page.next;
+  OnTick(/*wanted=*/true, turn);
 }
 
 }  // namespace kindred

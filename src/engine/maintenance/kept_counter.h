@@ -1,6 +1,6 @@
 // Measures this node's data once a limit is set. It scans all records a page at a time, so that
 // clients share the disk. Each stripe tracks the changes of keys that the scan has passed
-// (replica/kept_bytes.h).
+// (replica/kept_bytes.h). The totals are then stored, so a restart needs no scan.
 //
 // Owned by loop 0's Evictor.
 #ifndef KINDRED_MAINTENANCE_KEPT_COUNTER_H_
@@ -38,6 +38,7 @@ class KeptCounter {
   bool is_counted() const { return is_begun_ && is_counted_; }
 
  private:
+  void Commit(const KeptChange& change);
   void OnScanned(const Page& page, const Turn& turn);
 
   const Deps deps_;

@@ -42,7 +42,8 @@ void RangeSource::OnRangeRead(LinkId link, const RangeRead& read, const Turn& tu
                             .from = read.from,
                             .until = read.until,
                             .entries_max = std::clamp(read.entries_max, 1u, kSourceEntriesMax),
-                            .bytes_max = std::min(read.bytes_max, kSourceBytesMax)},
+                            .bytes_max = std::min(read.bytes_max, kSourceBytesMax),
+                            .wants_bodies = !read.wants_hashes},
                            std::move(answer), turn);
 }
 
@@ -53,7 +54,9 @@ void RangeSource::AddPage(const RangeRead& read, uint64_t sequence, Page&& page,
   };
   if (!read.wants_hashes) frame->items.reserve(page.size());
   for (Entry& entry : page) {
-    Record record = DropUpTo(RecordOfEntry(entry), deps_.flushes.flushed(DbOf(entry.key)));
+    Record record =
+        DropUpTo(read.wants_hashes ? Record(HeaderOfEntry(entry).outline()) : RecordOfEntry(entry),
+                 deps_.flushes.flushed(DbOf(entry.key)));
     const bool is_decided = std::ranges::all_of(record.versions, may_spread);
     if (record.empty() || (!is_decided && !IsShown(read.vnode, sequence, entry.key, record)))
       continue;

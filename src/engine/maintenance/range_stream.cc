@@ -6,6 +6,8 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "repair/anti_entropy.h"
+#include "replica/stored_entries.h"
+#include "store/header.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -63,6 +65,20 @@ std::optional<std::set<Peer>> WitnessesFor(const RangeStream::Range& range,
   }
   if (witnesses.size() < need) return {};
   return witnesses;
+}
+
+// What the large values cost that this node had already, in units of a small record.
+size_t CostOfKnownBodies(const RangeFrame& frame, const Page& own) {
+  constexpr size_t kBytesOfUnit = 256;
+  size_t cost = 0;
+  for (const Entry& entry : own) {
+    if (!HasHeader(entry.value)) continue;
+    const auto sent = std::ranges::lower_bound(frame.items, entry.key, {}, &RangeFrame::Item::key);
+    if (sent != frame.items.end() && sent->key == entry.key &&
+        sent->record.context == HeaderOfEntry(entry).outline().context)
+      cost += entry.value.size() / kBytesOfUnit;
+  }
+  return cost;
 }
 
 }  // namespace
@@ -219,7 +235,8 @@ void RangeStream::ReadOwn(Streams::iterator found, const Turn& turn) {
                             .from = stream.range.from,
                             .until = stream.frame.next,
                             .entries_max = kOtherPageFactor * stream.read.entries_max,
-                            .bytes_max = kOtherPageFactor * stream.read.bytes_max},
+                            .bytes_max = kOtherPageFactor * stream.read.bytes_max,
+                            .wants_bodies = true},
                            on_page, turn);
 }
 
@@ -235,6 +252,7 @@ void RangeStream::OnOwn(Streams::iterator found, const Page& own, const Turn& tu
         stream.frame.items, [&own](const RangeFrame::Item& item) { return item.key >= own.next; });
   }
   const size_t bytes = BytesOfFrame(stream.frame);
+  const size_t cost = stream.sent + CostOfKnownBodies(stream.frame, own);
   const size_t changed = MergeFrame(stream, own, turn);
   stream.awaits = Awaits::kTurn;
   Uncache();
@@ -247,8 +265,7 @@ void RangeStream::OnOwn(Streams::iterator found, const Page& own, const Turn& tu
     if (changed > 0) NoteCaughtUp(vnode, bytes, turn.now_ms);
   }
   stream.range.from = std::exchange(stream.frame, {}).next;
-  if (stream.range.from == stream.range.until || !IsWorthStreaming(changed, stream.sent))
-    End(found, turn);
+  if (stream.range.from == stream.range.until || !IsWorthStreaming(changed, cost)) End(found, turn);
 }
 
 size_t RangeStream::MergeFrame(Stream& stream, const Page& own, const Turn& turn) {

@@ -104,12 +104,10 @@ void Reaper::OnProbed(const Page& entries) {
 
 bool Reaper::IsLivePage(const Entry& entry) const {
   const auto key = SplitRecordKey(entry.key);
-  std::optional<Record> record = DecodeStoredRecord(entry.value);
-  if (!record.has_value() || !IsRecordKey(entry.key) || !IsPageDb(key->db) ||
-      !PageName::Decode(key->key).has_value())
+  if (!IsRecordKey(entry.key) || !IsPageDb(key->db) || !PageName::Decode(key->key).has_value())
     return false;
-  const Record rest = DropUpTo(*std::move(record), deps_.flushes.flushed(DbOf(entry.key)));
-  return std::ranges::count(rest.versions, Kind::kPage, &Version::kind) > 0;
+  const RecordHeader header = HeaderOfEntry(entry, deps_.flushes.flushed(DbOf(entry.key)));
+  return std::ranges::count(header.outline().versions, Kind::kPage, &Version::kind) > 0;
 }
 
 void Reaper::OnPage(const Page& entries, const Turn& turn) {

@@ -8,8 +8,10 @@
 #include "hashes/hash_families.h"
 #include "history/write_history.h"
 #include "loop/key_prefetcher.h"
+#include "replica/stored_entries.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
+#include "store/header.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -24,6 +26,10 @@ constexpr uint64_t kLeftToPrimaryMs = 1000;  // then another replica asks for th
 std::string_view RecordKeyOfExpiry(const Entry& entry) {
   const auto fields = SplitExpiryKey(entry.key);
   return fields.has_value() ? fields->record_key : std::string_view();
+}
+
+bool WantsExpiredEvents(const Sweeper::Deps& deps) {
+  return (deps.channels.wanted_events() & EventBit('x')) != 0;
 }
 
 // To store a merged value takes a majority across the sites. Local writes of the key would wait for
@@ -154,7 +160,8 @@ void Sweeper::NextPage(const Turn& turn) {
                  .from = from_,
                  .until = ExpiryKey(until_ms_ + 1, {}),
                  .entries_max = kEntriesMax,
-                 .omits_records = are_cached_},
+                 .omits_records = are_cached_,
+                 .wants_bodies = WantsExpiredEvents(deps_) && !turn.view->has_single_copies()},
                 turn);
   } else {
     from_start_ms_ = 0;
@@ -207,7 +214,7 @@ void Sweeper::OnOneDone(const Turn& turn) {
 }
 
 bool Sweeper::ExpiresByWrite(std::string_view record_key, const Turn& turn) {
-  if ((deps_.channels.wanted_events() & EventBit('x')) == 0) return false;
+  if (!WantsExpiredEvents(deps_)) return false;
   const ReplicaSet& replicas = turn.view->ReplicasOf(turn.view->VnodeOfRecordKey(record_key));
   return !Sabotaged(deps_.settings.rules.expire_by_write) &&
          deps_.events.DeliveryIn(*turn.view) != nullptr && DbOf(record_key) != kOwnDatabase &&
@@ -227,6 +234,8 @@ Sweeper::Burial Sweeper::BuryHere(const Entry& expired, const Source& source, co
   Stripe& stripe = deps_.stripes.OfVnode(turn.view->VnodeOfRecordKey(key));
   std::lock_guard lock(stripe.mutex());
   if (stripe.cache().UseOf(key).has_value()) ++cached_;
+  if (source.as_of.has_value() && BuryUnloaded(stripe, expired, *source.as_of, turn))
+    return Burial::kDone;
   CachedRecord* entry =
       source.as_of.has_value() ? stripe.FindAsOf(*source.as_of, key, expired.value) : nullptr;
   if (entry == nullptr) {
@@ -276,6 +285,21 @@ Sweeper::Burial Sweeper::BuryHere(const Entry& expired, const Source& source, co
     if (ends && !by_write) TellExpired(key, version, turn);
   }
   return leaves_entry ? Burial::kEntryLeft : Burial::kDone;
+}
+
+bool Sweeper::BuryUnloaded(Stripe& stripe, const Entry& expired, uint64_t as_of, const Turn& turn) {
+  if (!IsOnlyHeader(expired.value)) return false;
+  const auto [ms, key] = *SplitExpiryKey(expired.key);
+  if (FlaggedDbOf(key) >= kDatabases || ExpiresByWrite(key, turn)) return false;
+  const RecordHeader header = HeaderOfEntry(expired, stripe.flushed(DbOf(key)));
+  Record next = header.outline();
+  if (next.versions.size() != 1 || next.versions.front().expires_ms != ms ||
+      !BuryExpired(&next, turn.time_ms) ||
+      !stripe.WriteUnloaded(as_of, key, header, std::move(next)))
+    return false;
+  deps_.counters.NoteExpired();
+  TellExpired(key, header.outline().versions.front().WrittenAt(), turn);
+  return true;
 }
 
 void Sweeper::AskPrimary(const std::string& expiry_key, const Turn& turn) {

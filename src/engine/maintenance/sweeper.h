@@ -97,6 +97,8 @@ class Sweeper {
   void DeleteEntries(std::span<const Entry> run);
   Burial Sweep(const Entry& expired, const Source& source, const Turn& turn);
   Burial BuryHere(const Entry& expired, const Source& source, const Turn& turn);
+  // A large record that has simply expired. False: it has to be loaded. REQUIRES: the stripe's lock
+  bool BuryUnloaded(Stripe& stripe, const Entry& expired, uint64_t as_of, const Turn& turn);
   void AskPrimary(const std::string& expiry_key, const Turn& turn);
   void TellExpired(std::string_view record_key, uint64_t version, const Turn& turn);
   void CheckDoubted(const Turn& turn);

@@ -43,7 +43,7 @@ void TombstoneRanges::OnPage(Page&& page, const Turn& turn) {
   if (reading_.has_value()) reading_->first = std::move(page.next);
   std::vector<std::string> keys;
   for (Entry& entry : page) {
-    if (Stripe::HoldsTooMuch(RecordOfEntry(entry))) keys.push_back(std::move(entry.key));
+    if (Stripe::HoldsTooMuch(HeaderOfEntry(entry).outline())) keys.push_back(std::move(entry.key));
   }
   on_keys_(std::move(keys), turn);
 }

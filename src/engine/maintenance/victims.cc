@@ -188,14 +188,13 @@ void Victims::OnScanned(const Page& page, const Turn& turn) {
 }
 
 void Victims::LookAt(std::string_view record_key, const std::string& bytes, const Turn& turn) {
-  Record record;
-  ByteReader in(bytes);
-  if (!SplitRecordKey(record_key).has_value() || !Record::Decode(in, &record)) return;
+  std::optional<RecordHeader> header = RecordHeader::Decode(bytes);
+  if (!SplitRecordKey(record_key).has_value() || !header.has_value()) return;
   if (FlaggedDbOf(record_key) >= kDatabases) return;  // also a page: it goes with its owner
-  record = DropUpTo(std::move(record), deps_.flushes.flushed(DbOf(record_key)));
-  if (!MayGo(NewestLive(record, turn.time_ms), settings_.only_volatile)) return;
+  header->DropUpTo(deps_.flushes.flushed(DbOf(record_key)));
+  if (!MayGo(NewestLive(header->outline(), turn.time_ms), settings_.only_volatile)) return;
 
-  Key key{std::string(record_key), KeptBytesOf(record_key, record), 0};
+  Key key{std::string(record_key), KeptBytesOf(record_key, *header), 0};
   if (!turn.view->IsReplica(turn.view->VnodeOfRecordKey(key.record_key))) return;
   if (GoesByUse()) key.worth = WorthOf(key.record_key, settings_.by, turn);
   seen_.push_back(std::move(key));

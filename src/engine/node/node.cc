@@ -644,6 +644,7 @@ void Node::OnTick(uint64_t now_ms) {
   healer_.OnTick(turn);
   hint_keeper_.OnTick(turn);
   if (loop_ == 0) cleaner_.OnTick(turn);
+  if (loop_ == 0) splitter_.OnTick(turn);
   const auto alive = [&turn](Peer peer) { return turn.view->alive(peer); };
   announcer_.OnTick(now_ms, alive, turn.out);
   publisher_.OnTick(now_ms, alive, turn.out);

@@ -36,6 +36,7 @@
 #include "maintenance/range_source.h"
 #include "maintenance/reaper.h"
 #include "maintenance/settler.h"
+#include "maintenance/splitter.h"
 #include "maintenance/sweeper.h"
 #include "message/outbox.h"
 #include "node/early_messages.h"
@@ -220,6 +221,7 @@ class Node {
   Settler settler_;
   HintKeeper hint_keeper_;
   Cleaner cleaner_;
+  Splitter splitter_;
 
   DisplacedKeys displaced_keys_;
   Members members_;

@@ -108,6 +108,8 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
                     shared.disk(), shared.hints(), shared.flushes(), loader_}),
       cleaner_({shared.store(), shared.stripes(), shared.cluster(), shared.disk(), shared.pacer(),
                 waits_}),
+      splitter_({shared.settings(), shared.store(), shared.stripes(), shared.cluster(),
+                 shared.disk(), shared.pacer(), waits_}),
       displaced_keys_({shared.settings(), shared.store(), shared.stripes(), shared.primaries(),
                        shared.disk(), shared.hints(), shared.flushes(), shared.pacer(), waits_,
                        loader_}),

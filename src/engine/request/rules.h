@@ -185,6 +185,10 @@ struct Rules {
   Rule await_build = true;     // an index answers when it is built
   Rule index_first = true;     // a new replica counts when its indexes are built
 
+  // Headers (tests/sim/headers_test.cc).
+  Rule renew_headers = true;  // a header changes in the batch that changes its body
+  Rule delete_bodies = true;  // and a body goes with its header
+
   // Upgrades (tests/sim/finalize_test.cc).
   Rule finalize_all_up = true;         // a member that is down may have gone back
   Rule finalize_all_upgraded = true;   // as their own links have told

@@ -48,6 +48,8 @@ struct Settings {
   uint64_t scrub_ms = 0;  // in which all data is read once (maintenance/scrubber.h); 0: never
   uint64_t mark_ms = 0;   // how often the disk is marked (rollback/rollback_guard.h); 0: never
   uint64_t max_clock_drift_ms = 60000;
+  // From this size on a record gets a header, once the upgrade is finalized; 0: none does.
+  size_t body_bytes_min = 0;
   size_t page_bytes = 2048;                   // of collections (tree/tree.h)
   uint64_t loop_fuel_max = 65'536;            // of a command on collections (request/long_run.h)
   size_t unstaged_pages_max = 4096;           // of a copy (coordinator/staged_run.h)

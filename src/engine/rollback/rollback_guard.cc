@@ -122,8 +122,9 @@ std::string RollbackGuard::JudgeLocked(std::string_view node_id, const LinkHisto
                      is_behind ? cluster_.self_id() : id);
 }
 
-// A new node links with the previous release, whose cluster it may be about to join.
+// A node that is alone links with the previous release, whose cluster it may be about to join.
 std::string RollbackGuard::AdmitVersion(uint8_t version) const {
+  if (cluster_.view()->is_alone()) return {};
   return cluster_.finalized_format() == kFormatAfterFinalize ? cluster_.WhyTooOld(version) : "";
 }
 

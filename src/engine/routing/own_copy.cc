@@ -38,6 +38,12 @@ NodePages::Finder FinderIn(Stripe& stripe) {
   };
 }
 
+// EXISTS, TYPE, TTL and their like.
+bool NeedsOnlyHeader(const CommandRow& row) {
+  return (row.flags & kFlagNoTouch) != 0 && row.kind == RowKind::kRead &&
+         !row.name.starts_with("object|");
+}
+
 // A key has no majority, so it needs stand-ins; or the disks allow only plain reads and deletions.
 bool WorksOnlyKeyByKey(const Request& request, KeyRange keys, const ClusterView& view) {
   const bool has_stand_ins = view.members().size() > view.replicas();
@@ -145,7 +151,8 @@ bool OwnCopy::AnswerKey(const Request& request, Args args, std::string_view key,
   if (!touches) TellUse(stripe, record_key_, &call);
   const auto use = touches ? std::nullopt : stripe.cache().UseOf(record_key_);
   const bool writes = request.row->kind == RowKind::kWrite;
-  CachedRecord* entry = stripe.FindUnlocking(record_key_, writes);
+  CachedRecord* entry = NeedsOnlyHeader(*request.row) ? stripe.FindOutline(record_key_)
+                                                      : stripe.FindUnlocking(record_key_, writes);
   // If it has to be loaded that begins now, or who goes on with the command would look in vain
   // again.
   if (entry == nullptr) {

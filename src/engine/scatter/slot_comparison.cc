@@ -77,7 +77,8 @@ void SlotComparison::OnPage(const Page& page, const Turn& turn) {
   progress_ms_ = turn.now_ms;
   ours_.clear();
   for (const Entry& entry : page) {
-    const Record record = DropUpTo(RecordOfEntry(entry), parts_.flushes.flushed(DbOf(entry.key)));
+    const RecordHeader header = HeaderOfEntry(entry, parts_.flushes.flushed(DbOf(entry.key)));
+    const Record& record = header.outline();
     if (!record.empty()) ours_.push_back({entry.key, HashOf(entry.key, record)});
   }
   const Range& range = ranges_.front();

@@ -4,6 +4,8 @@
 #include <optional>
 #include <utility>
 
+#include "store/header.h"
+
 namespace kindred {
 namespace {
 
@@ -87,7 +89,11 @@ SnapshotTell HeldSnapshots::Read(const SnapshotRead& read) const {
   if (!page.has_value()) return {read.id, false};
   SnapshotTell tell{read.id, true, {}, std::move(page->next)};
   tell.items.reserve(page->size());
-  for (Entry& entry : *page) tell.items.push_back({std::move(entry.key), std::move(entry.value)});
+  for (auto& [key, value] : *page) {
+    if (range.column == Column::kRecords)
+      value.erase(0, value.size() - WithoutHeader(value).size());
+    tell.items.push_back({std::move(key), std::move(value)});
+  }
   return tell;
 }
 

@@ -9,6 +9,7 @@
 #include "base/hybrid_clock.h"
 #include "base/upgrade.h"
 #include "replica/stored_group.h"
+#include "store/header.h"
 #include "store/keys.h"
 #include "topology/planner.h"
 
@@ -25,6 +26,7 @@ constexpr char kRosterKey[] = "roster";
 constexpr char kPeerVersionsKey[] = "peer-versions";
 constexpr char kDigestsLifeKey[] = "digests-life";
 constexpr char kNewLifeKey[] = "new-life";
+constexpr char kKeptLifeKey[] = "kept-life";
 constexpr char kSuccessorVoteKey[] = "successor-vote";
 constexpr char kMajoritiesLifeKey[] = "majorities-life";
 constexpr char kOldDigestsKey[] = "digests";  // older releases wrote it at a clean shutdown
@@ -182,14 +184,25 @@ bool IsOfCluster(std::string_view meta_key) {
 void DeleteFrom(Store& store, Column column, bool (*is_to_go)(std::string_view key)) {
   std::string from;
   do {
-    const Page page = store.Scan({column, from, {}});
+    const Page page =
+        store.Scan({.column = column, .from = from, .until = {}, .omits_bodies = true});
     Batch batch;
     for (const Entry& entry : page) {
-      if (is_to_go(entry.key)) batch.Delete(column, entry.key);
+      if (!is_to_go(entry.key)) continue;
+      batch.Delete(column, entry.key);
+      if (column == Column::kRecords && HasHeader(entry.value))
+        batch.Delete(Column::kBodies, entry.key);
     }
     if (!batch.empty()) store.Commit(std::move(batch));
     from = page.next;
   } while (!from.empty());
+}
+
+// An older release does not keep them up to date.
+KeptTotals LoadKeptOfLife(Store& store, uint64_t life) {
+  std::string stored;
+  store.Load(Column::kMeta, kKeptLifeKey, &stored);
+  return stored == TimeEntry(life) ? store.LoadKept() : KeptTotals();
 }
 
 // Release 0.2.0 leaves these entries in place, but does not keep what they promise
@@ -221,6 +234,7 @@ bool ForgetOwnCluster(Store& store, const Identity& identity) {
   if (!identity.lived_before || alone.nodes().size() != 1 || has_keys) return false;
   Batch forget;
   forget.digests.push_back(kForgetDigests);
+  forget.kept.push_back(kForgetKept);
   forget.DeleteRange(Column::kSearch, kIndexBuildsKey, kIndexDataEnd);
   if (identity.finalized_format != 0) {
     forget.Delete(Column::kMeta, std::string(kFinalizedFormatKey));
@@ -243,6 +257,7 @@ Batch TopologyBatch(const Topology& topology) { return MetaBatch(kTopologyKey, t
 Batch FlushedBatch(uint8_t db, uint64_t time) {
   Batch batch = MetaBatch(kFlushedPrefix + std::string(1, static_cast<char>(db)), TimeEntry(time));
   batch.digests.push_back(kForgetDigests);
+  batch.kept.push_back({.db = db, .what = KeptChange::What::kFlush});
   return batch;
 }
 
@@ -254,8 +269,8 @@ Batch PeerVersionsBatch(const PeerVersions& versions, const Topology& topology) 
 
 void AddFinalizedFormat(uint8_t format, Batch* batch) {
   batch->Delete(Column::kMeta, kNewLifeKey);
-  if (format != 0)
-    batch->Put(Column::kMeta, std::string(kFinalizedFormatKey), std::to_string(format));
+  if (format == 0) return batch->Delete(Column::kMeta, kFinalizedFormatKey);
+  batch->Put(Column::kMeta, std::string(kFinalizedFormatKey), std::to_string(format));
 }
 
 Batch SuccessorVoteBatch(uint64_t epoch, std::string_view vote) {
@@ -302,6 +317,9 @@ absl::StatusOr<Booted> Boot(Store& store, const BootOptions& options, uint64_t n
     batch = TopologyBatch(identity.topology);
   }
   ForgetAfterDowngrade(store, identity.life, &batch);
+  identity.kept = LoadKeptOfLife(store, identity.life);
+  if (!identity.kept.is_complete) batch.kept.push_back(kForgetKept);
+  if (identity.finalized_format == 0) batch.Delete(Column::kMeta, kSplitPositionKey);
   identity.is_new =
       !identity.lived_before || (booted.new_life != 0 && booted.new_life == identity.life);
   identity.life = std::max({identity.life + 1, identity.clock, TimeOfMs(now_ms)});
@@ -309,6 +327,7 @@ absl::StatusOr<Booted> Boot(Store& store, const BootOptions& options, uint64_t n
   if (identity.life > INT64_MAX) return absl::DataLossError("a stored time is damaged");
   batch.Put(Column::kMeta, kLifeKey, TimeEntry(identity.life));
   batch.Put(Column::kMeta, kDigestsLifeKey, TimeEntry(identity.life));
+  batch.Put(Column::kMeta, kKeptLifeKey, TimeEntry(identity.life));
   batch.Put(Column::kMeta, kMajoritiesLifeKey, TimeEntry(identity.life));
   if (identity.is_new) batch.Put(Column::kMeta, kNewLifeKey, TimeEntry(identity.life));
   if (!has_digests) batch.digests.push_back(kForgetDigests);

@@ -4,6 +4,9 @@
 #include <iterator>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
+#include "base/upgrade.h"
+#include "fmt/format.h"
 #include "replica/stored_entries.h"
 #include "state/boot.h"
 #include "store/keys.h"
@@ -203,6 +206,12 @@ uint64_t ClusterState::Install(const Topology& topology) {
   if (topology.nodes().size() > 1 && view()->members().size() == 1) {
     deps_.stripes.KnowThatAllIsEmpty(topology);
   }
+  // A new node writes no headers in a cluster that may still go back.
+  const bool enters = topology.nodes().size() > 1 && is_new();
+  if (enters) deps_.stripes.StartSplitting({.body_bytes_min = 0, .rules = {}});
+  const absl::Cleanup resume = [&] {
+    if (enters && is_finalized()) deps_.stripes.StartSplitting(deps_.settings);
+  };
   uint64_t sequence = 0;
   {
     std::lock_guard lock(mutex_);
@@ -294,6 +303,78 @@ bool ClusterState::IsDisplacedNow(std::string_view record_key) const {
   return !Sabotaged(deps_.settings.rules.hold_displaced) && fields.has_value() &&
          fields->db != kOwnDatabase &&
          view()->topology().Displaces(OwnerOf(fields->key, fields->db));
+}
+
+// --- the finalized data format (cluster/members_finalize.cc)
+
+bool ClusterState::IsUpgraded(std::string_view node_id) const {
+  std::lock_guard lock(mutex_);
+  return node_id == self_.id || peer_versions_.ToldBy(node_id) >= kMessageVersion;
+}
+
+uint8_t ClusterState::finalized_format() const {
+  std::lock_guard lock(mutex_);
+  return finalized_format_;
+}
+
+bool ClusterState::is_new() const {
+  std::lock_guard lock(mutex_);
+  return is_new_;
+}
+
+bool ClusterState::is_finalized() const {
+  std::lock_guard lock(mutex_);
+  return is_new_ || finalized_format_ == kFormatAfterFinalize;
+}
+
+void ClusterState::Finalize() {
+  std::lock_guard lock(mutex_);
+  FinalizeLocked(kFormatAfterFinalize);
+}
+
+void ClusterState::NoteFounding() {
+  std::lock_guard lock(mutex_);
+  formats_to_join_[kSelf] = is_new_ ? kFormatAfterFinalize : finalized_format_;
+}
+
+void ClusterState::OnFinalizedFormat(Peer from, uint8_t format) {
+  if (format != kFormatAfterFinalize || Sabotaged(deps_.settings.rules.learn_finalized)) return;
+  std::lock_guard lock(mutex_);
+  if (view_->is_alone()) {
+    formats_to_join_[from] = format;
+  } else if (view_->IsMember(from)) {
+    FinalizeLocked(format);
+  }
+}
+
+std::string ClusterState::WhyTooOld(uint8_t version) const {
+  if (version >= kMessageVersion || Sabotaged(deps_.settings.rules.refuse_old_release)) return {};
+  return fmt::format(
+      "the cluster is finalized at data format {}, which a node of peer protocol {} cannot use: "
+      "start that node with the release that the members run",
+      kFormatAfterFinalize, version);
+}
+
+void ClusterState::FinalizeLocked(uint8_t format) {
+  if (format <= finalized_format_) return;
+  finalized_format_ = format;
+  is_new_ = false;
+  Batch batch;
+  AddFinalizedFormat(format, &batch);
+  deps_.store.Commit(std::move(batch));
+}
+
+// Only members count, because a seed may belong to another cluster. A node that was finalized
+// while it was alone does not finalize the cluster that it joins.
+void ClusterState::EnterClusterLocked(Batch* batch) {
+  finalized_format_ = 0;
+  if (is_new_ && Sabotaged(deps_.settings.rules.only_founders_finalize))
+    finalized_format_ = kFormatAfterFinalize;
+  for (const NodeInfo& node : topology_->nodes())
+    finalized_format_ = std::max(finalized_format_, formats_to_join_[PeerOfLocked(node.id)]);
+  formats_to_join_.clear();
+  is_new_ = false;
+  AddFinalizedFormat(finalized_format_, batch);
 }
 
 }  // namespace kindred

@@ -79,7 +79,6 @@ class ClusterState {
   bool is_new() const;
   bool is_finalized() const;
   void Finalize();
-  void FinalizeIfNew();
   // If this node is new, the cluster that it is about to found starts finalized.
   void NoteFounding();
   void OnFinalizedFormat(Peer from, uint8_t format);

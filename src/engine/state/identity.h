@@ -12,6 +12,7 @@
 #include "membership/peer_versions.h"
 #include "membership/roster.h"
 #include "replica/stripe.h"
+#include "store/kept_totals.h"
 #include "store/stored_digests.h"
 #include "timelines/witness_state.h"
 #include "topology/topology.h"
@@ -38,6 +39,7 @@ struct Identity {
   WitnessState witness;
   std::string successor_vote;         // as it is stored
   std::vector<DigestChange> digests;  // of the slots that are known
+  KeptTotals kept;
 };
 
 }  // namespace kindred

@@ -14,7 +14,7 @@ constexpr size_t kHistoryBytesMax = size_t{256} << 20;
 
 // Whether there is no record on the disk at all.
 bool HasNoRecords(Store& store) {
-  const Page page = store.Scan({Column::kRecords, {}, {}});
+  const Page page = store.Scan({.from = {}, .until = {}, .entries_max = 1, .omits_bodies = true});
   return page.empty() && page.next.empty();
 }
 
@@ -33,10 +33,14 @@ Stripes::Stripes(const Settings& settings, Store& store, const Identity& identit
       stripe.RestoreFlushed(db, identity.flushed[db]);
   }
   std::string format;
-  store.Load(Column::kMeta, kFormatKey, &format);
+  if (store.Load(Column::kMeta, kValueFormatKey, &format) != Found::kFound)
+    store.Load(Column::kMeta, kFormatKey, &format);
   if (format.size() == 1 && format[0] >= kFormatOfCollections) {
     for (const auto& stripe : stripes_) stripe->RestoreFormat(format[0]);
   }
+  const bool is_new = identity.is_new && identity.topology.nodes().size() == 1;
+  if (is_new || identity.finalized_format >= kFormatOfHeaders) StartSplitting(settings);
+  if (identity.kept.is_complete) RestoreKept(identity.kept);
   const auto of_slot = [&](uint16_t slot) -> Stripe& {
     return OfVnode(identity.topology.VnodeOf(slot));
   };
@@ -60,10 +64,28 @@ Stripes::Stripes(const Settings& settings, Store& store, const Identity& identit
   }
 }
 
+void Stripes::RestoreKept(const KeptTotals& totals) {
+  for (const auto& stripe : stripes_) {
+    stripe->kept().Begin();
+    stripe->kept().Pass({});
+  }
+  for (const auto& [db, bytes] : totals.by_db) {
+    if (db < kDatabases) stripes_.front()->kept().Count(db, static_cast<size_t>(bytes));
+  }
+}
+
 uint64_t Stripes::KeptBytes() const {
-  uint64_t total = 0;
+  int64_t total = 0;
   for (const auto& stripe : stripes_) total += stripe->kept().total();
-  return total;
+  return static_cast<uint64_t>(std::max<int64_t>(total, 0));
+}
+
+void Stripes::StartSplitting(const Settings& settings) {
+  for (auto& stripe : stripes_) {
+    std::lock_guard lock(stripe->mutex());
+    stripe->StartSplitting(
+        {settings.body_bytes_min, settings.rules.renew_headers, settings.rules.delete_bodies});
+  }
 }
 
 std::vector<Counts::Number> Stripes::CountKeys(const Topology& topology,

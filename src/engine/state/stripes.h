@@ -4,6 +4,7 @@
 #ifndef KINDRED_STATE_STRIPES_H_
 #define KINDRED_STATE_STRIPES_H_
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <vector>
@@ -39,6 +40,10 @@ class Stripes {
   // The data of all of them, as far as it has been counted (maintenance/kept_counter.h).
   uint64_t KeptBytes() const;
 
+  // How many slots may have large records without headers (maintenance/splitter.h).
+  uint32_t slots_to_split() const { return slots_to_split_; }
+  void set_slots_to_split(uint32_t slots) { slots_to_split_ = slots; }
+
   // What follows REQUIRES: no stripe's lock is held.
 
   // Live keys of these vnodes, by database, without this primary's writes in flight.
@@ -46,11 +51,15 @@ class Stripes {
                                         const std::vector<uint32_t>& vnodes);
   // Whether this node has the only copy of each record.
   void SetAlone(bool is_alone);
+  // From now on records of `body_bytes_min` get headers.
+  void StartSplitting(const Settings& settings);
   // Soon others compare what they hold with this node. If it has no records it need not count its
   // slots for that one after the other.
   void KnowThatAllIsEmpty(const Topology& topology);
 
  private:
+  void RestoreKept(const KeptTotals& totals);
+
   const uint32_t size_;
   const uint32_t loops_;
   Store& store_;
@@ -58,6 +67,7 @@ class Stripes {
   ExpiryColumn expiry_column_;
   WriteHistory history_;
   IndexBacklog index_backlog_;
+  std::atomic<uint32_t> slots_to_split_{kSlots};
   std::vector<std::unique_ptr<Stripe>> stripes_;
 };
 

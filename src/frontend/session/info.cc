@@ -335,6 +335,7 @@ void KindredSection(const InfoFacts& facts, Lines lines) {
   lines("finalized_format",
         uint64_t{facts.is_finalized ? kFormatAfterFinalize : kFormatBeforeFinalize});
   lines("finalize_enables", facts.is_finalized ? std::string_view() : kFinalizeEnables);
+  lines("slots_to_migrate", facts.slots_to_migrate);
   lines("vnodes_to_compare", facts.vnodes_to_compare)("healed_keys", facts.healed_keys)(
       "settled_keys", facts.settled_keys)("reaped_pages", facts.reaped_pages);
   lines("staged_pages", facts.staged_pages);

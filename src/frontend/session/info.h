@@ -85,6 +85,7 @@ struct InfoFacts {
   uint64_t nodes_alive = 0;
   uint64_t cluster_peer_version = 0;
   bool is_finalized = true;
+  uint64_t slots_to_migrate = 0;
   uint64_t vnodes = 0;
   uint64_t vnodes_held = 0;
   uint64_t vnodes_primary = 0;

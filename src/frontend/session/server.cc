@@ -598,6 +598,8 @@ void Server::FillCluster(InfoFacts* facts) {
   facts->epoch = view->epoch();
   facts->cluster_peer_version = view->peer_version();
   facts->is_finalized = shared_.cluster().is_finalized();
+  if (shared_.cluster().finalized_format() != 0)
+    facts->slots_to_migrate = shared_.stripes().slots_to_split();
   facts->nodes = view->members().size();
   for (Peer peer : view->members()) facts->nodes_alive += view->alive(peer) ? 1 : 0;
   facts->vnodes = view->topology().vnode_count();

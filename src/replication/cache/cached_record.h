@@ -33,6 +33,7 @@ struct CachedRecord {
   bool used : 1 = false;                    // since the cache has passed it
   bool settled : 1 = false;                 // what is shown is known to be decided
   bool is_as_stored : 1 = false;            // the store is known to have just these bytes
+  bool has_body : 1 = false;                // the store has it as a header and a body
   bool is_claimed : 1 = false;              // see KeyQueues::Claim
   uint32_t use : KeyUses::kBits = 0;        // how lately, or how often, it is used
   Record record;                            // what this replica shows

@@ -71,6 +71,7 @@ PackedRecord* PackedRecord::Make(const CachedRecord& entry, SharedNumbers& grant
   packed->sequence_ = std::max(entry.sequence, entry.logged_sequence);
   packed->used_ = entry.used;
   packed->settled_ = entry.settled;
+  packed->has_body_ = entry.has_body;
   packed->is_plain_ = only != nullptr;
   packed->use_ = entry.use;
   const bool is_short = entry.generation <= std::numeric_limits<uint32_t>::max();
@@ -101,6 +102,7 @@ void PackedRecord::Open(const SharedNumbers& grants, CachedRecord* entry) const 
   entry->sequence = entry->logged_sequence = sequence_;
   entry->used = used_;
   entry->settled = settled_;
+  entry->has_body = has_body_;
   entry->use = use_;
   entry->generation = generation_;
   entry->fresh_since = grants.Of(grant_);

@@ -69,7 +69,8 @@ class [[gnu::packed]] PackedRecord {
   bool guarded_ : 1;   // of that, as the next three
   bool renamed_ : 1;
   bool expires_ : 1;
-  uint64_t : 2;
+  bool has_body_ : 1;
+  uint64_t : 1;
   uint32_t use_ : KeyUses::kBits;
   uint32_t kind_ : 8;
   uint32_t generation_;  // 0 also where the number is longer

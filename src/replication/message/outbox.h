@@ -93,6 +93,7 @@ struct Outbox {
     uint32_t bytes_max = 1u << 20;  // it ends with the entry that passes it
     std::function<std::string(std::string_view key)> skip_to = {};  // see ScanRequest
     bool omits_records = false;                                     // of `expiry`
+    bool wants_bodies = false;  // else large records come as their headers (store/header.h)
   };
 
   struct Task {  // takes long: runs on a thread of its own, and comes back as OnComputed

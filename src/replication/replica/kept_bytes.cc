@@ -16,9 +16,14 @@ void KeptBytes::Stop() {
   total_.store(0, std::memory_order_relaxed);
 }
 
-void KeptBytes::OnChange(std::string_view record_key, uint8_t db, size_t before, size_t after) {
+void KeptBytes::OnChange(std::string_view record_key, uint8_t db, size_t before, size_t after,
+                         Batch* batch) {
   if (before == after || (!is_counted_ && record_key >= next_key_)) return;
-  Add(db, static_cast<int64_t>(after) - static_cast<int64_t>(before));
+  const int64_t bytes = static_cast<int64_t>(after) - static_cast<int64_t>(before);
+  Add(db, bytes);
+  if (!is_counted_) return;
+  if (batch->kept.empty() || batch->kept.back().db != db) batch->kept.push_back({0, db});
+  batch->kept.back().bytes += bytes;
 }
 
 void KeptBytes::Flush(uint8_t db) { Add(db, -by_db_[db]); }
@@ -34,8 +39,10 @@ void KeptBytes::Add(uint8_t db, int64_t bytes) {
   total_.store(total_.load(std::memory_order_relaxed) + bytes, std::memory_order_relaxed);
 }
 
-uint64_t KeptBytes::total() const {
-  return static_cast<uint64_t>(std::max<int64_t>(total_.load(std::memory_order_relaxed), 0));
+void KeptBytes::AddTotalsTo(Batch* batch) const {
+  for (uint8_t db = 0; db < kDatabases; ++db) {
+    if (by_db_[db] != 0) batch->kept.push_back({by_db_[db], db});
+  }
 }
 
 }  // namespace kindred

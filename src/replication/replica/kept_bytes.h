@@ -13,6 +13,7 @@
 #include <string>
 #include <string_view>
 
+#include "store/batch.h"
 #include "value/value.h"
 
 namespace kindred {
@@ -24,8 +25,8 @@ class KeptBytes {
   // Whether changes are to be told.
   bool follows() const { return follows_; }
 
-  // A record has become larger or smaller.
-  void OnChange(std::string_view record_key, uint8_t db, size_t before, size_t after);
+  // A record becomes larger or smaller with `batch`.
+  void OnChange(std::string_view record_key, uint8_t db, size_t before, size_t after, Batch* batch);
   void Flush(uint8_t db);
 
   // Of the walk: what a record counts for, and that all keys below this one are counted; empty: it
@@ -33,7 +34,12 @@ class KeptBytes {
   void Count(uint8_t db, size_t bytes) { Add(db, static_cast<int64_t>(bytes)); }
   void Pass(std::string_view next_key);
 
-  uint64_t total() const;  // any thread
+  bool is_counted() const { return is_counted_; }
+  // Adds what it has counted to the stored totals (store/kept_totals.h).
+  void AddTotalsTo(Batch* batch) const;
+
+  // Any thread. After a start one stripe has the stored totals of all, so it may be negative.
+  int64_t total() const { return total_.load(std::memory_order_relaxed); }
 
  private:
   void Add(uint8_t db, int64_t bytes);

@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "store/header.h"
 #include "store/keys.h"
 #include "topology/slot.h"
 #include "value/pages.h"
@@ -23,15 +24,25 @@ bool IsRecordKey(std::string_view key) {
 
 std::optional<Record> DecodeStoredRecord(std::string_view bytes) {
   Record record;
-  ByteReader in(bytes);
+  ByteReader in(WithoutHeader(bytes));
   if (!bytes.empty() && !(Record::Decode(in, &record) && in.AtEnd())) return {};
+  // After a lost patch, old bytes must not pass for the version that the header names.
+  if (HasHeader(bytes) && !bytes.starts_with(RecordHeader::Encode(record))) return {};
   return record;
 }
 
 Record RecordOfEntry(const Entry& entry) {
-  std::optional<Record> record = DecodeStoredRecord(entry.value);
+  CHECK(!IsOnlyHeader(entry.value));
+  std::optional<Record> record = DecodeStoredRecord(WithoutHeader(entry.value));
   CHECK(record.has_value());  // the store has decoded the same bytes
   return *std::move(record);
+}
+
+RecordHeader HeaderOfEntry(const Entry& entry, uint64_t flushed) {
+  std::optional<RecordHeader> header = RecordHeader::Decode(entry.value);
+  CHECK(header.has_value());
+  header->DropUpTo(flushed);
+  return *std::move(header);
 }
 
 }  // namespace kindred

@@ -11,30 +11,14 @@
 #include "base/hash.h"
 #include "base/prefetch.h"
 #include "causal/collection_head.h"
-#include "replica/record_patch.h"
 #include "replica/stored_entries.h"
 #include "replica/stored_group.h"
+#include "store/header.h"
 #include "store/keys.h"
 #include "value/pages.h"
 
 namespace kindred {
 namespace {
-
-// An estimate.
-size_t EncodedBytesOf(const Record& record) {
-  constexpr size_t kVersionHeadBytes = 48;
-  size_t bytes = record.context.size() * sizeof(Dot);
-  for (const Version& version : record.versions)
-    bytes += kVersionHeadBytes + version.payload.size();
-  return bytes;
-}
-
-void PutRecord(std::string_view key, const Record& record, Batch* batch) {
-  batch->PutEncoded(Column::kRecords, key, EncodedBytesOf(record), [&record](std::string* value) {
-    ByteWriter out(value);
-    record.Encode(out);
-  });
-}
 
 char FormatFor(const Version& version) {
   if (NeedsFormat5(version.kind, version.payload)) return kFormatOfRedis8;
@@ -172,6 +156,10 @@ CachedRecord* Stripe::Lend(std::string_view key, Found found, std::string_view b
 CachedRecord* Stripe::FindAsOf(uint64_t sequence, const std::string& key, std::string_view bytes) {
   CachedRecord* entry = cache_.Find(key);
   if (entry != nullptr || cache_.evicted() > sequence) return entry;
+  if (IsOnlyHeader(bytes)) {
+    const RecordHeader header = HeaderOfEntry({key, std::string(bytes)}, flushed_[DbOf(key)]);
+    return header.omitted_bytes() == 0 ? CacheOutline(key, header) : nullptr;
+  }
   OnLoaded(key, bytes.empty() ? Found::kMissing : Found::kFound, bytes);
   return cache_.Find(key);
 }
@@ -186,6 +174,7 @@ bool Stripe::Cache(std::string_view key, Found found, std::string_view bytes) {
   if (!record.has_value()) return false;
   CachedRecord* entry = cache_.Insert(key, *std::move(record));
   entry->is_as_stored = true;
+  entry->has_body = found == Found::kFound && HasHeader(bytes);
   Normalize(*entry);
   cache_.Trim(store_.durable(), entry);
   return true;
@@ -218,14 +207,9 @@ void Stripe::AddTo(Batch* batch, CachedRecord& entry, const Record& after, const
   if (was != is) counts_.Fetch(parts->slot, parts->db);
   LogWhole(key, batch);
   if (after.empty() || (is_alone_ && IsDead(after))) {
-    batch->Delete(Column::kRecords, key);
-    batch->dead.ReplaceRecord(EncodedBytesOf(before), 0);
-  } else if (auto patch = entry.is_as_stored ? PatchBetween(before, after, delta) : std::nullopt) {
-    if (delta != nullptr) RaiseFormat(kFormatOfRedis8, batch);
-    batch->Patch(key, *std::move(patch));
+    DeleteRecord(entry, before, batch);
   } else {
-    PutRecord(key, after, batch);
-    batch->dead.ReplaceRecord(EncodedBytesOf(before), EncodedBytesOf(after));
+    StoreRecord(entry, before, after, delta, batch);
   }
   entry.is_as_stored = true;
   loads_.OnChange(key);
@@ -235,7 +219,7 @@ void Stripe::AddTo(Batch* batch, CachedRecord& entry, const Record& after, const
   if (digests_.follows()) ChangeDigest(parts->slot, key, before, after, batch);
   const bool is_own = parts->db == kOwnDatabase;
   if (kept_.follows() && !is_own) {
-    kept_.OnChange(key, DbOf(key), KeptBytesOf(key, before), KeptBytesOf(key, after));
+    kept_.OnChange(key, DbOf(key), KeptBytesOf(key, before), KeptBytesOf(key, after), batch);
   }
   if (!is_alone_ && HoldsTooMuch(after)) to_settle_.emplace_back(key);
 
@@ -635,7 +619,8 @@ uint64_t Stripe::Flush(uint8_t db, uint64_t time) {
     const Record& stored = entry.logged != nullptr ? *entry.logged : entry.record;
     const Counts::Number is = NumberOf(stored);
     if (is.keys == 0) return;
-    if (kept_.follows()) kept_.OnChange(entry.key(), db, 0, KeptBytesOf(entry.key(), stored));
+    if (kept_.follows())
+      kept_.OnChange(entry.key(), db, 0, KeptBytesOf(entry.key(), stored), &batch);
     if (IsPageKey(entry.key())) return;
     batch.counts.push_back(CountChangeOf(SplitRecordKey(entry.key())->slot, db, is));
   });
@@ -655,13 +640,11 @@ void Stripe::DropFlushed(uint64_t as_of, std::span<const Entry* const> stored) {
   for (const Entry* each : stored) {
     CachedRecord* entry = FindAsOf(as_of, each->key, each->value);
     if (entry == nullptr || !entry->record.empty() || entry->logged != nullptr) continue;
-    Record dead;
-    ByteReader in(each->value);
-    if (!Record::Decode(in, &dead)) continue;
-    expiry_column_.OnChange(each->key, dead, Record(), &batch);
+    const RecordHeader dead = HeaderOfEntry(*each);
+    expiry_column_.OnChange(each->key, dead.outline(), Record(), &batch);
     LogWhole(each->key, &batch);
-    batch.Delete(Column::kRecords, each->key);
-    batch.dead.ReplaceRecord(each->value.size(), 0);
+    DeleteRecord(*entry, dead.outline(), &batch);
+    batch.dead.bodies += dead.omitted_bytes();
     ++entry->pins;
     entries.push_back(entry);
   }
@@ -726,6 +709,11 @@ size_t KeptBytesOf(std::string_view record_key, const Record& record) {
     bytes += head.page_bytes + head.pages * (kRecordBytes + record_key.size());
   }
   return bytes;
+}
+
+size_t KeptBytesOf(std::string_view record_key, const RecordHeader& header) {
+  if (IsPageKey(record_key)) return 0;
+  return KeptBytesOf(record_key, header.outline()) + header.omitted_bytes();
 }
 
 uint64_t HashOf(std::string_view record_key, const Record& record) {

@@ -20,6 +20,7 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "base/checked_mutex.h"
+#include "base/rule.h"
 #include "cache/record_cache.h"
 #include "causal/record.h"
 #include "merkle/slot_digests.h"
@@ -30,6 +31,7 @@
 #include "replica/kept_bytes.h"
 #include "replica/loads.h"
 #include "replica/logged_deltas.h"
+#include "replica/record_header.h"
 #include "replica/stale_keys.h"
 #include "replica/undecided_groups.h"
 #include "replica/watched_keys.h"
@@ -62,7 +64,7 @@ class Stripe {
   // release the lock while the store reads a file, so that other loops do not wait for that.
   CachedRecord* FindUnlocking(std::string_view key, bool to_write);
   // Find for a key whose record is known as it was in the store when `sequence` was durable.
-  // Null also if it may have changed since.
+  // Null also if it may have changed since, or `bytes` lack a body that it needs.
   CachedRecord* FindAsOf(uint64_t sequence, const std::string& key, std::string_view bytes);
   WatchedKeys& watched() { return watched_; }
   StaleKeys& stale() { return stale_; }
@@ -95,6 +97,24 @@ class Stripe {
   bool ShowLogged(CachedRecord& entry);
   // What was logged is not to be: the store gets what is shown.
   void Revert(CachedRecord& entry);
+
+  // --- headers (stripe_headers.cc)
+
+  struct Splitting {
+    size_t body_bytes_min = 0;  // see IsLargeRecord
+    Rule renew_headers = true;
+    Rule delete_bodies = true;
+  };
+  // From now on, large records are written as a header and a body.
+  void StartSplitting(const Splitting& splitting) { splitting_ = splitting; }
+  // Does that for an older one. False: it is being written, and has to be looked at again.
+  bool Split(CachedRecord& entry);
+  // FindToRead for a command that looks at no value. A string or a document may lack its payload.
+  CachedRecord* FindOutline(std::string_view key);
+  // Write, for a large record that is not loaded: `header` is that of the store when `as_of` was
+  // durable, after the flushes. False, and nothing is done, if it is cached or may have changed.
+  // REQUIRES: `next` is dead
+  bool WriteUnloaded(uint64_t as_of, std::string_view key, const RecordHeader& header, Record next);
 
   // --- groups of writes; `entries` are those of a group's keys, in their order
 
@@ -229,6 +249,12 @@ class Stripe {
   // of the stored one.
   void AddTo(Batch* batch, CachedRecord& entry, const Record& after, const Change* delta = nullptr,
              uint64_t swept_ms = kNever);
+  // Its part in the columns `records` and `bodies`.
+  void StoreRecord(CachedRecord& entry, const Record& before, const Record& after,
+                   const Change* delta, Batch* batch);
+  void DeleteRecord(CachedRecord& entry, const Record& before, Batch* batch);
+  void DeleteBody(CachedRecord& entry, const Record& before, Batch* batch);
+  CachedRecord* CacheOutline(std::string_view key, const RecordHeader& header);
   void RaiseFormat(char format, Batch* batch);
   void ChangeDigest(uint16_t slot, std::string_view key, const Record& before, const Record& after,
                     Batch* batch);
@@ -278,6 +304,7 @@ class Stripe {
   std::array<uint64_t, 256> collected_{};
   uint64_t collected_unseen_ = 0;
   bool is_alone_ = false;
+  Splitting splitting_;
   StaleKeys stale_;
 };
 
@@ -286,6 +313,7 @@ size_t StoredBytesOf(std::string_view record_key, const Record& record);
 // What they count for where the data that may be kept is bounded. Pages count with their owner, so
 // those that await the reaper count as freed.
 size_t KeptBytesOf(std::string_view record_key, const Record& record);
+size_t KeptBytesOf(std::string_view record_key, const RecordHeader& header);
 
 // Of a record and its key, for the digests of slots. It is the same where the same versions are, be
 // they buried or not. 0: there is no record.

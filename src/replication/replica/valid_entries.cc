@@ -2,6 +2,7 @@
 
 #include "replica/hints.h"
 #include "replica/stored_entries.h"
+#include "store/header.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -9,6 +10,9 @@ namespace kindred {
 bool IsValidEntry(Column column, std::string_view key, std::string_view value) {
   switch (column) {
     case Column::kRecords:
+      if (IsOnlyHeader(value)) return IsRecordKey(key) && RecordHeader::Decode(value).has_value();
+      [[fallthrough]];
+    case Column::kBodies:
       return IsRecordKey(key) && DecodeStoredRecord(value).has_value();
     case Column::kExpiry: {
       const auto fields = SplitExpiryKey(key);

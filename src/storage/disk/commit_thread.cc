@@ -52,10 +52,22 @@ bool ChangesMeta(const PendingCommit& commit) {
   return false;
 }
 
+bool NeedsFormat6(const Batch& batch) {
+  for (size_t i = 0; i < batch.size(); ++i) {
+    const Batch::Change change = batch[i];
+    if (change.column == Column::kBodies) return true;
+    if (change.column == Column::kMeta && change.what == Batch::What::kPut &&
+        change.key == kFinalizedFormatKey)
+      return true;
+  }
+  return false;
+}
+
 DeadBytes DeadBytesOf(const PendingCommit& commit) {
   DeadBytes dead;
   for (const Batch& batch : commit.batches) {
     dead.records += batch.dead.records;
+    dead.bodies += batch.dead.bodies;
     dead.hints += batch.dead.hints;
   }
   return dead;
@@ -94,7 +106,9 @@ std::vector<Batch::Change> LastingChanges(const PendingCommit& commit) {
       auto& keys = replaced[static_cast<size_t>(change.column)];
       const bool lasts = change.what == Batch::What::kPatch ? !keys.contains(change.key)
                                                             : keys.insert(change.key).second;
-      if (lasts) (change.column == Column::kRecords ? lasting : sorted).push_back(change);
+      const bool has_patches =
+          change.column == Column::kRecords || change.column == Column::kBodies;
+      if (lasts) (has_patches ? lasting : sorted).push_back(change);
     }
   }
   std::ranges::reverse(lasting);
@@ -184,6 +198,9 @@ bool CommitThread::CommitOnce() {
     Throttle(0);
     return true;
   }
+  if (!database_.has_bodies() && std::ranges::any_of(commit.batches, NeedsFormat6) &&
+      !TryUntilDone([this] { return database_.AddBodies(); }))
+    return false;
   const DeadBytes dead = DeadBytesOf(commit);
   BuildBatch(commit);
   const size_t written_bytes = batch_.GetDataSize();
@@ -245,13 +262,16 @@ void CommitThread::BuildBatch(const PendingCommit& commit) {
   KeepHighestFormat(commit);
   std::vector<CountChange> counts;
   std::vector<DigestChange> digests;
+  std::vector<KeptChange> kept;
   digests.reserve(records.size());
   for (const Batch& batch : commit.batches) {
     counts.insert(counts.end(), batch.counts.begin(), batch.counts.end());
     digests.insert(digests.end(), batch.digests.begin(), batch.digests.end());
+    kept.insert(kept.end(), batch.kept.begin(), batch.kept.end());
   }
   logs_.counts.Append(counts, database_.HandleOf(Column::kMeta), &batch_);
   logs_.digests.Append(digests, database_.HandleOf(Column::kMeta), &batch_);
+  logs_.kept.Append(kept, database_.HandleOf(Column::kMeta), &batch_);
 }
 
 // Each stripe raises the format by itself, so a lower one may come behind a higher one.
@@ -265,7 +285,10 @@ void CommitThread::KeepHighestFormat(const PendingCommit& commit) {
       is_written = true;
     }
   }
-  if (is_written) CHECK(batch_.Put(database_.HandleOf(Column::kMeta), kFormatKey, format_).ok());
+  if (!is_written) return;
+  rocksdb::ColumnFamilyHandle* const meta = database_.HandleOf(Column::kMeta);
+  CHECK(batch_.Put(meta, database_.has_bodies() ? kValueFormatKey : kFormatKey, format_).ok());
+  if (database_.has_bodies()) CHECK(batch_.Put(meta, kFormatKey, {&kFormatOfHeaders, 1}).ok());
 }
 
 bool CommitThread::WriteBatchToDisk(bool sync) {
@@ -358,6 +381,7 @@ void CommitThread::Finish() {
   batch_.Clear();
   logs_.counts.AppendSnapshot(database_.HandleOf(Column::kMeta), &batch_);
   logs_.digests.AppendSnapshot(database_.HandleOf(Column::kMeta), &batch_);
+  logs_.kept.AppendSnapshot(database_.HandleOf(Column::kMeta), &batch_);
   WriteBatchToDisk(true);
 }
 

@@ -26,6 +26,7 @@ namespace fs = std::filesystem;
 
 // A manifest, a new log and what is filled ahead of it.
 constexpr uint64_t kBytesToOpen = 8u << 20;
+constexpr uint64_t kDeletedAtOnceBytes = 2u << 20;  // see Database::PaceDeletions
 
 absl::Status Refuse(const std::string& sentence) { return absl::FailedPreconditionError(sentence); }
 
@@ -173,10 +174,13 @@ absl::Status CheckLogs(const std::string& dir, const RocksSettings& settings) {
 }
 
 // Looks at the column families that are there, before anything is changed.
-absl::Status CheckOwnDatabase(const std::string& dir, const RocksSettings& settings) {
+absl::Status CheckOwnDatabase(const std::string& dir, const RocksSettings& settings,
+                              bool* has_bodies) {
   const auto present = PresentColumns(dir, settings);
   if (!present.ok()) return present.status();
-  if (present->size() == MakeColumnFamilies(settings, nullptr).size()) return absl::OkStatus();
+  *has_bodies = std::ranges::any_of(
+      *present, [](const auto& each) { return each.name == kColumnNames.back(); });
+  if (present->size() == (*has_bodies ? kColumns : kColumns - 1)) return absl::OkStatus();
 
   // Either somebody else's database, or one of ours whose creation was cut short.
   rocksdb::DB* opened = nullptr;
@@ -196,7 +200,7 @@ absl::Status CheckOrWriteFormat(const std::string& dir, const OpenDatabase& data
   rocksdb::Status status = database.db->Get(rocksdb::ReadOptions(), meta, kFormatKey, &format);
   if (!status.ok() && !status.IsNotFound()) return Explain(dir, status);
   const uint8_t number = format.size() == 1 ? static_cast<uint8_t>(format[0]) : 0;
-  if (number >= kFormatOfStrings && number <= kFormatOfRedis8) return absl::OkStatus();
+  if (number >= kFormatOfStrings && number <= kFormatOfHeaders) return absl::OkStatus();
   const bool is_new = status.IsNotFound();
   if (is_new && !IsEmpty(database.db.get(), database.handles)) return ForeignDatabase(dir);
   // All that an older one has written is read as it is, but the older Kindred may not read what
@@ -210,7 +214,7 @@ absl::Status CheckOrWriteFormat(const std::string& dir, const OpenDatabase& data
   return Refuse(
       fmt::format("the data directory {} was written by a newer Kindred, in format {} "
                   "where this one knows {}; run the newer one",
-                  dir, number, int{kFormatOfRedis8}));
+                  dir, number, int{kFormatOfHeaders}));
 }
 
 absl::Status CheckNotInUse(const std::string& dir) {
@@ -230,16 +234,42 @@ absl::Status CheckSpace(const std::string& dir, const RocksSettings& settings) {
                   dir, free_bytes, settings.disk_reserve_bytes));
 }
 
+rocksdb::Status ReadFormat(const OpenDatabase& database, std::string* format) {
+  return database.db->Get({}, database.handles[static_cast<size_t>(Column::kMeta)], kFormatKey,
+                          format);
+}
+
+rocksdb::Status CreateBodiesIfDue(OpenDatabase* database) {
+  if (database->handles.size() == kColumns) return {};
+  std::string format;
+  rocksdb::Status status = ReadFormat(*database, &format);
+  if (!status.ok() || !format.starts_with(kFormatOfHeaders)) return status;
+  rocksdb::ColumnFamilyHandle* handle = nullptr;
+  status =
+      database->db->CreateColumnFamily(database->bodies.options, database->bodies.name, &handle);
+  if (handle != nullptr) database->handles.push_back(handle);
+  return status;
+}
+
+using Families = std::vector<rocksdb::ColumnFamilyDescriptor>;
+
 absl::StatusOr<OpenDatabase> OpenToWrite(const std::string& dir, const RocksSettings& settings,
-                                         OpenDatabase database) {
+                                         const Families& columns, OpenDatabase database) {
   rocksdb::DBOptions options = MakeDbOptions(settings);
   options.listeners = {database.errors, database.compression};
+  database.files.reset(rocksdb::NewSstFileManager(
+      options.env, nullptr, "", /*rate_bytes_per_sec=*/0, /*delete_existing_trash=*/true, nullptr,
+      /*max_trash_db_ratio=*/0, kDeletedAtOnceBytes));
+  options.sst_file_manager = database.files;
   rocksdb::DB* opened = nullptr;
-  const rocksdb::Status opening = rocksdb::DB::Open(
-      options, dir, MakeColumnFamilies(settings, database.pace), &database.handles, &opened);
+  const rocksdb::Status opening =
+      rocksdb::DB::Open(options, dir, columns, &database.handles, &opened);
   if (!opening.ok()) return Explain(dir, opening);
   database.db.reset(opened);
-  const absl::Status status = CheckOrWriteFormat(dir, database);
+  database.handles.reserve(kColumns);
+  absl::Status status = CheckOrWriteFormat(dir, database);
+  const rocksdb::Status created = status.ok() ? CreateBodiesIfDue(&database) : rocksdb::Status();
+  if (!created.ok()) status = Explain(dir, created);
   if (!status.ok()) {
     CloseDatabase(&database);
     return status;
@@ -249,13 +279,13 @@ absl::StatusOr<OpenDatabase> OpenToWrite(const std::string& dir, const RocksSett
 }
 
 absl::StatusOr<OpenDatabase> OpenToRead(const std::string& dir, const RocksSettings& settings,
-                                        const absl::Status& why, OpenDatabase database) {
+                                        const Families& columns, const absl::Status& why,
+                                        OpenDatabase database) {
   rocksdb::Status opening = rocksdb::Env::Default()->LockFile(dir + "/LOCK", &database.lock);
   if (!opening.ok()) return Explain(dir, opening);
   rocksdb::DB* opened = nullptr;
-  opening = rocksdb::DB::OpenForReadOnly(MakeDbOptions(settings), dir,
-                                         MakeColumnFamilies(settings, database.pace),
-                                         &database.handles, &opened);
+  opening = rocksdb::DB::OpenForReadOnly(MakeDbOptions(settings), dir, columns, &database.handles,
+                                         &opened);
   database.db.reset(opened);
   // What cannot be opened so either is one whose creation was cut short, and wants to be written.
   const absl::Status status =
@@ -286,8 +316,9 @@ absl::StatusOr<OpenDatabase> OpenDataDirectory(const std::string& dir,
   if (!status.ok()) return status;
   std::error_code error;
   bool exists = fs::exists(fs::path(dir) / "CURRENT", error);
-  status =
-      exists ? CheckOwnDatabase(dir, settings) : CheckNothingForeign(dir, settings.expected_file);
+  bool has_bodies = false;
+  status = exists ? CheckOwnDatabase(dir, settings, &has_bodies)
+                  : CheckNothingForeign(dir, settings.expected_file);
   if (status.ok() && exists && !settings.accepts_log_gaps) status = CheckLogs(dir, settings);
   if (status.ok() && !exists) status = CheckSpace(dir, settings);
   if (!status.ok()) return status;
@@ -296,11 +327,27 @@ absl::StatusOr<OpenDatabase> OpenDataDirectory(const std::string& dir,
   OpenDatabase database;
   database.pace = std::make_shared<BackgroundPace>(settings.memtable_bytes);
   database.errors = std::make_shared<ErrorWatch>(std::move(on_failure));
+  Families columns = MakeColumnFamilies(settings, database.pace);
+  database.bodies = columns.back();
+  if (!has_bodies) columns.pop_back();
   if (exists) {
     const absl::Status disk = ProbeDiskOrGiveUpReserve(dir, BytesToOpen(dir, settings));
-    if (!disk.ok()) return OpenToRead(dir, settings, disk, std::move(database));
+    if (!disk.ok()) return OpenToRead(dir, settings, columns, disk, std::move(database));
   }
-  return OpenToWrite(dir, settings, std::move(database));
+  return OpenToWrite(dir, settings, columns, std::move(database));
+}
+
+rocksdb::Status AddBodiesColumn(OpenDatabase* database) {
+  rocksdb::ColumnFamilyHandle* const meta = database->handles[static_cast<size_t>(Column::kMeta)];
+  std::string format;
+  rocksdb::WriteBatch batch;
+  rocksdb::WriteOptions synced;
+  synced.sync = true;
+  rocksdb::Status status = ReadFormat(*database, &format);
+  if (status.ok()) status = batch.Put(meta, kValueFormatKey, format);
+  if (status.ok()) status = batch.Put(meta, kFormatKey, {&kFormatOfHeaders, 1});
+  if (status.ok()) status = database->db->Write(synced, &batch);
+  return status.ok() ? CreateBodiesIfDue(database) : status;
 }
 
 absl::StatusOr<std::vector<LogDamage>> FindDamage(const std::string& dir,
@@ -340,6 +387,7 @@ void CloseDatabase(OpenDatabase* database) {
     database->handles.clear();
     database->db->Close().PermitUncheckedError();
     database->db.reset();
+    database->files.reset();
   }
   if (database->lock != nullptr) {
     rocksdb::Env::Default()

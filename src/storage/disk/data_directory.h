@@ -11,6 +11,7 @@
 // creation was cut short, and goes on.
 
 #include <rocksdb/db.h>
+#include <rocksdb/sst_file_manager.h>
 
 #include <cstdint>
 #include <functional>
@@ -37,9 +38,11 @@ struct OpenDatabase {
   std::unique_ptr<rocksdb::DB> db;
   // In the order of MakeColumnFamilies. They are given back before `db` goes.
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
-  std::shared_ptr<BackgroundPace> pace;  // watches `db`, and is told before it is closed
-  std::shared_ptr<ErrorWatch> errors;    // of `db`
+  rocksdb::ColumnFamilyDescriptor bodies;  // which `handles` lacks before format 6
+  std::shared_ptr<BackgroundPace> pace;    // watches `db`, and is told before it is closed
+  std::shared_ptr<ErrorWatch> errors;      // of `db`
   std::shared_ptr<CompressionChoice> compression = std::make_shared<CompressionChoice>();
+  std::shared_ptr<rocksdb::SstFileManager> files;  // deletes those of `db`; null if it only reads
   rocksdb::FileLock* lock = nullptr;  // RocksDB itself takes none for what it only reads
 };
 
@@ -52,6 +55,10 @@ uint64_t BytesToOpen(const std::string& dir, const RocksSettings& settings);
 absl::StatusOr<OpenDatabase> OpenDataDirectory(const std::string& dir,
                                                const RocksSettings& settings,
                                                std::function<void()> on_failure = {});
+
+// Syncs format 6, and then creates the column `bodies`. If a crash comes in between, the next start
+// does that. The other handles stay in place. REQUIRES: it lacks the column
+rocksdb::Status AddBodiesColumn(OpenDatabase* database);
 
 // What the logs have lost, oldest first. An error, too, if another process has the directory.
 absl::StatusOr<std::vector<LogDamage>> FindDamage(const std::string& dir,

@@ -15,6 +15,7 @@ namespace kindred {
 namespace {
 
 constexpr uint64_t kFitEveryBytes = 4u << 20;
+constexpr int64_t kDeletedBytesPerSecond = 192 << 20;
 
 }  // namespace
 
@@ -33,6 +34,7 @@ absl::Status Database::OpenNow() {
   });
   if (!opened.ok()) return opened.status();
   open_ = *std::move(opened);
+  bodies_ = open_.handles.size() == kColumns ? open_.handles.back() : nullptr;
   shape_ = LevelShape::For(0, settings_.memtable_bytes);
   is_dense_ = true;
   is_closing_ = false;
@@ -95,6 +97,7 @@ rocksdb::Status Database::Write(const rocksdb::WriteOptions& options, rocksdb::W
   status = open_.db->Write(options, batch);
   open_.errors->Note(status);
   unfitted_bytes_ += batch->GetDataSize();
+  open_.pace->NoteCommitted(batch->GetDataSize());
   if (status.ok() &&
       unfitted_bytes_ >= std::min<uint64_t>(kFitEveryBytes, settings_.memtable_bytes)) {
     FitLevels();
@@ -112,10 +115,20 @@ rocksdb::Status Database::SyncLog() {
   return status;
 }
 
+rocksdb::Status Database::AddBodies() {
+  std::lock_guard lock(log_mutex_);
+  rocksdb::Status status = failure();
+  if (!status.ok() || has_bodies()) return status;
+  status = AddBodiesColumn(&open_);
+  open_.errors->Note(status);
+  if (status.ok()) bodies_ = open_.handles.back();
+  return status;
+}
+
 bool Database::TryFlush(Column column) {
   std::lock_guard lock(log_mutex_);
   uint64_t waiting = 0;
-  if (is_closing_ || !failure().ok() ||
+  if (is_closing_ || !failure().ok() || HandleOf(column) == nullptr ||
       !open_.db->GetIntProperty(HandleOf(column), rocksdb::DB::Properties::kNumImmutableMemTable,
                                 &waiting) ||
       waiting > 0)
@@ -128,11 +141,19 @@ bool Database::TryFlush(Column column) {
   return status.ok();
 }
 
+void Database::PaceDeletions(uint64_t waiting_bytes_max) const {
+  if (open_.files == nullptr) return;
+  open_.files->SetMaxTrashDBRatio(static_cast<double>(waiting_bytes_max) /
+                                  static_cast<double>(open_.files->GetTotalSize() + 1));
+  open_.files->SetDeleteRateBytesPerSecond(waiting_bytes_max == 0 ? 0 : kDeletedBytesPerSecond);
+}
+
 double Database::Pressure() {
   double pressure = 0;
   for (rocksdb::ColumnFamilyHandle* column : open_.handles) {
-    const uint64_t memtable_bytes =
-        column == HandleOf(Column::kRecords) ? shape_.memtable_bytes : kSmallMemtableBytes;
+    const uint64_t memtable_bytes = column == HandleOf(Column::kRecords) ? shape_.memtable_bytes
+                                    : column == bodies_                  ? settings_.memtable_bytes
+                                                                         : kSmallMemtableBytes;
     pressure = std::max(pressure, CompactionPressure(*open_.db, column, memtable_bytes));
   }
   return pressure;

@@ -41,13 +41,15 @@ class Database {
   ~Database() { Close(); }
 
   // `read` is a function of (DB&, ColumnFamilyHandle*) that returns a status, which is passed on.
-  // Busy: it is being opened again.
+  // Busy: it is being opened again. NotFound: it lacks the column.
   template <typename Function>
   rocksdb::Status Read(Column column, const Function& read) const {
     if (reopening_.load(std::memory_order_acquire)) return rocksdb::Status::Busy();
     std::shared_lock lock(mutex_);
     if (open_.db == nullptr) return rocksdb::Status::Busy();
-    return read(*open_.db, open_.handles[static_cast<size_t>(column)]);
+    rocksdb::ColumnFamilyHandle* const handle = HandleOf(column);
+    if (handle == nullptr) return rocksdb::Status::NotFound();
+    return read(*open_.db, handle);
   }
 
   // The disk took no writes when it was opened. REQUIRES: it is called within a Read
@@ -62,9 +64,15 @@ class Database {
 
   rocksdb::Status Write(const rocksdb::WriteOptions& options, rocksdb::WriteBatch* batch);
   rocksdb::Status SyncLog();
+  // Raises the directory to format 6, unless it has that.
+  rocksdb::Status AddBodies();
+  bool has_bodies() const { return bodies_ != nullptr; }
   // Begins a flush, unless the column has one waiting: more would stall the writes.
   bool TryFlush(Column column);
 
+  // Where the file system discards what it frees, deleting a large file holds up the log's syncs.
+  // So files are cut down bit by bit, while no more than this waits for that. 0: they go at once.
+  void PaceDeletions(uint64_t waiting_bytes_max) const;
   // The highest of any column, as rocks/write_throttle.h takes it.
   double Pressure();
 
@@ -77,9 +85,9 @@ class Database {
   // an error. Where the disk does not take it, the old one goes on being read.
   absl::Status Reopen();
 
-  // For what is written; as long as it is not opened again.
+  // For what is written; as long as it is not opened again. Null: it lacks the column.
   rocksdb::ColumnFamilyHandle* HandleOf(Column column) const {
-    return open_.handles[static_cast<size_t>(column)];
+    return column == Column::kBodies ? bodies_.load() : open_.handles[static_cast<size_t>(column)];
   }
   rocksdb::DB* db() const { return open_.db.get(); }
   const std::string& dir() const { return dir_; }
@@ -108,6 +116,7 @@ class Database {
   std::mutex log_mutex_;
   mutable std::shared_mutex mutex_;
   OpenDatabase open_;  // written under mutex_, by the writing thread
+  std::atomic<rocksdb::ColumnFamilyHandle*> bodies_{nullptr};  // it may come while others read
   // Guarded by mutex_, and by snapshots_mutex_ where that is shared.
   mutable std::mutex snapshots_mutex_;
   std::map<uint64_t, std::shared_ptr<rocksdb::ManagedSnapshot>> snapshots_;

@@ -31,8 +31,9 @@ class ColumnCopy : public rocksdb::WriteBatch::Handler {
     if (column == column_) entries_.erase(key.ToString());
     return {};
   }
-  // Only records are patched.
+  // `meta` has neither patches nor deleted ranges.
   rocksdb::Status MergeCF(uint32_t, const Slice&, const Slice&) override { return {}; }
+  rocksdb::Status DeleteRangeCF(uint32_t, const Slice&, const Slice&) override { return {}; }
 
   rocksdb::Status AddTables(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle) {
     const std::unique_ptr<rocksdb::Iterator> it(db.NewIterator(rocksdb::ReadOptions(), handle));
@@ -66,8 +67,9 @@ class ColumnCopy : public rocksdb::WriteBatch::Handler {
 
 rocksdb::Status ReadWholeOfMeta(const std::string& dir, std::vector<Entry>* entries) {
   const auto columns = MakeColumnFamilies({}, nullptr);
-  const TablesAlone tables(dir, MakeDbOptions({}),
-                           {columns[static_cast<size_t>(Column::kMeta)], columns.back()});
+  const TablesAlone tables(
+      dir, MakeDbOptions({}),
+      {columns[static_cast<size_t>(Column::kMeta)], columns[static_cast<size_t>(Column::kSearch)]});
   if (!tables.status().ok()) return tables.status();
   rocksdb::ColumnFamilyHandle* const handle = tables.handles().front();
   ColumnCopy meta(handle->GetID());

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "base/bytes.h"
+#include "store/header.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -24,6 +25,13 @@ bool SkipTo(const std::string& key, rocksdb::Iterator& it) {
   return true;
 }
 
+// A comparison reads neighbouring slots one by one, and these share their blocks.
+bool HasFewSlots(const ScanRequest& request) {
+  constexpr int kFewSlots = 8;
+  return request.omits_bodies && request.column == Column::kRecords && !request.until.empty() &&
+         ByteReader(request.until).U16() - ByteReader(request.from).U16() <= kFewSlots;
+}
+
 // Where some slots behind that of `from` begin.
 std::string SomeSlotsBehind(const std::string& from) {
   const uint32_t slot = from.size() < 2 ? 0 : ByteReader(from).U16();
@@ -33,8 +41,15 @@ std::string SomeSlotsBehind(const std::string& from) {
 
 }  // namespace
 
-rocksdb::Status PageReader::Read(Page* page, const rocksdb::Snapshot* snapshot) {
+rocksdb::Status PageReader::Read(Page* page, const rocksdb::Snapshot* snapshot,
+                                 rocksdb::ColumnFamilyHandle* bodies) {
   snapshot_ = snapshot;
+  if (bodies != nullptr) {
+    rocksdb::ReadOptions options;
+    options.snapshot = snapshot;
+    options.fill_cache = false;
+    bodies_.reset(db_.NewIterator(options, bodies));
+  }
   rocksdb::Status status = ReadRange(request_.from, request_.until,
                                      request_.column == Column::kRecords ? skipped_max_ : 0, page);
   if (!status.IsIncomplete()) return status;
@@ -58,7 +73,7 @@ rocksdb::Status PageReader::ReadRange(const std::string& from, const std::string
   rocksdb::ReadOptions options;
   options.snapshot = snapshot_;
   options.total_order_seek = true;
-  options.fill_cache = false;
+  options.fill_cache = HasFewSlots(request_);
   options.max_skippable_internal_keys = skipped_max;
   const rocksdb::Slice end = KeySlice(until);
   if (!until.empty()) options.iterate_upper_bound = &end;
@@ -71,10 +86,21 @@ rocksdb::Status PageReader::ReadRange(const std::string& from, const std::string
       break;
     }
     page->push_back({it->key().ToString(), it->value().ToString()});
+    if (rocksdb::Status status = AppendBody(&page->back()); !status.ok()) return status;
     bytes_ += page->back().key.size() + page->back().value.size();
     it->Next();
   }
   return it->status();
+}
+
+// An iterator reads the blob of each key that it comes to, so it is moved only for a wanted one.
+rocksdb::Status PageReader::AppendBody(Entry* entry) {
+  if (bodies_ == nullptr || !HasHeader(entry->value)) return {};
+  const auto is_there = [&] { return bodies_->Valid() && bodies_->key() == entry->key; };
+  if (bodies_->Valid()) bodies_->Next();
+  if (!is_there() && bodies_->status().ok()) bodies_->Seek(entry->key);
+  if (is_there()) entry->value.append(bodies_->value().ToStringView());
+  return bodies_->status();
 }
 
 }  // namespace kindred

@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 
 #include "store/store.h"
@@ -21,18 +22,22 @@ class PageReader {
              uint64_t skipped_max = 50'000)
       : db_(db), column_(column), request_(request), skipped_max_(skipped_max) {}
 
-  rocksdb::Status Read(Page* page, const rocksdb::Snapshot* snapshot = nullptr);
+  // With `bodies`, each header gets its body (store/header.h). That REQUIRES a snapshot.
+  rocksdb::Status Read(Page* page, const rocksdb::Snapshot* snapshot = nullptr,
+                       rocksdb::ColumnFamilyHandle* bodies = nullptr);
 
  private:
   // Adds what lies in the range; `skipped_max` 0: all of it.
   rocksdb::Status ReadRange(const std::string& from, const std::string& until, uint64_t skipped_max,
                             Page* page);
+  rocksdb::Status AppendBody(Entry* entry);
 
   rocksdb::DB& db_;
   rocksdb::ColumnFamilyHandle* const column_;
   const ScanRequest& request_;
   const uint64_t skipped_max_;
   const rocksdb::Snapshot* snapshot_ = nullptr;
+  std::unique_ptr<rocksdb::Iterator> bodies_;
   size_t bytes_ = 0;
 };
 

@@ -33,8 +33,10 @@ Reclaimer::Reclaimer(Database& database, const RocksSettings& settings,
   Measure();
   // The reports of the last process are gone. Blobs can break the bound on space only if they are
   // more than half of the tables.
-  merged_garbage_ = records_.garbage;
-  owes_merge_ = records_.blobs > records_.tables / 2 + settings.memtable_bytes;
+  for (Values* each : {&records_, &bodies_}) {
+    each->merged_garbage = each->bytes.garbage;
+    each->owes_merge = each->bytes.blobs > each->bytes.tables / 2 + settings.memtable_bytes;
+  }
   reported_hints_ = hints_.tables;
 }
 
@@ -57,7 +59,8 @@ bool Reclaimer::Sleep(Clock::duration time) {
 }
 
 void Reclaimer::Report(const DeadBytes& dead) {
-  if (dead.records != 0) reported_records_ += dead.records;
+  if (dead.records != 0) records_.reported += dead.records;
+  if (dead.bodies != 0) bodies_.reported += dead.bodies;
   if (dead.hints != 0) reported_hints_ += dead.hints;
 }
 
@@ -68,12 +71,13 @@ uint64_t Reclaimer::FreeBytesNeeded() const {
 }
 
 void Reclaimer::Run() {
+  is_running_ = true;
   rocksdb::SetPerfLevel(rocksdb::kDisable);
   uint64_t seen = 0;
   Clock::time_point idle_at = Clock::now() + kIdleAfter;
   for (Clock::duration rest = kReclaimerLooksEvery; Sleep(rest);) {
     const Clock::time_point begun = Clock::now();
-    const uint64_t reported = reported_records_ + reported_hints_;
+    const uint64_t reported = records_.reported + bodies_.reported + reported_hints_;
     if (reported > seen + settings_.memtable_bytes / 16) {
       seen = reported;
       idle_at = begun + kIdleAfter;
@@ -102,13 +106,18 @@ Reclaimer::Outcome Reclaimer::RunOnce(bool is_idle) {
 Reclaimer::Outcome Reclaimer::ReclaimIfDue() {
   Measure();
   if (database_.has_snapshots()) return Outcome::kNothingDue;
-  if (is_suspected_.exchange(false) &&
-      LevelShape::IsMostlyBlobs(records_.tables, records_.blobs, settings_.memtable_bytes))
-    owes_merge_ = true;
-  const bool records_due = owes_merge_ || overdue_bytes_ > 0, hints_due = AreHintsDue();
+  if (is_suspected_.exchange(false)) {
+    for (Values* each : {&records_, &bodies_}) {
+      each->owes_merge |= LevelShape::IsMostlyBlobs(each->bytes.tables, each->bytes.blobs,
+                                                    settings_.memtable_bytes);
+    }
+  }
+  const auto need = [](const Values& each) { return std::pair(each.owes_merge, each.dead); };
+  Values& values = need(bodies_) > need(records_) ? bodies_ : records_;
+  const bool records_due = values.owes_merge || overdue_bytes_ > 0, hints_due = AreHintsDue();
   if (!records_due && !hints_due) return Outcome::kNothingDue;
   const bool hints_done = !hints_due || ReclaimHints();
-  const bool records_done = !records_due || ReclaimRecords();
+  const bool records_done = !records_due || ReclaimValues(values);
   Measure();
   return hints_done && records_done ? Outcome::kDone : Outcome::kFailed;
 }
@@ -132,52 +141,66 @@ bool Reclaimer::ReclaimHints() {
   return true;
 }
 
-bool Reclaimer::ReclaimRecords() {
-  const uint64_t reported = reported_records_;
-  ReclaimPass pass(database_, Column::kRecords, *this);
+bool Reclaimer::ReclaimValues(Values& values) {
+  const uint64_t reported = values.reported;
+  ReclaimPass pass(database_, values.column, *this);
   if (!pass.MergeLevels()) return false;
-  merged_records_ = reported;
-  merged_garbage_ = records_.garbage;
-  owes_merge_ = false;
+  values.merged = reported;
+  values.merged_garbage = values.bytes.garbage;
+  values.owes_merge = false;
   FreeLogs();
   Measure();
+  const uint64_t elsewhere = records_.dead + bodies_.dead - values.dead;
   // Just below the limit the next merge would come too soon.
-  if (merged_garbage_ <= policy_.AllowedBytes() / 4 * 3) return true;
+  if (values.dead < elsewhere ||
+      values.merged_garbage + elsewhere <= policy_.AllowedBytes() / 4 * 3)
+    return true;
+  relocating_ = &values;
   const std::vector<rocksdb::BlobMetaData> files = policy_.Choose(pass.MergedBlobFiles());
   chosen_ = {};
   for (const rocksdb::BlobMetaData& file : files) chosen_.Add(file);
   const bool is_done = !files.empty() && pass.Relocate(files);
-  if (is_done) merged_garbage_ = MinusOrZero(merged_garbage_, chosen_.garbage);
+  if (is_done) values.merged_garbage = MinusOrZero(values.merged_garbage, chosen_.garbage);
   freed_bytes_ = pending_bytes_ = 0;
   return is_done;
 }
 
 // A log goes when no column needs it any more.
 void Reclaimer::FreeLogs() {
-  for (size_t column = 0; column < kColumns; ++column) {
-    if (policy_.is_idle || static_cast<Column>(column) != Column::kRecords)
-      database_.TryFlush(static_cast<Column>(column));
+  for (size_t i = 0; i < kColumns; ++i) {
+    const auto column = static_cast<Column>(i);
+    if (policy_.is_idle || (column != Column::kRecords && column != Column::kBodies))
+      database_.TryFlush(column);
   }
 }
 
 void Reclaimer::Measure() {
-  records_ = ColumnBytes::Of(*database_.db(), database_.HandleOf(Column::kRecords));
+  for (Values* each : {&records_, &bodies_}) {
+    each->bytes = ColumnBytes::Of(*database_.db(), database_.HandleOf(each->column));
+    // Most files of a relocation go only at its end. They count as going bit by bit, or the rate of
+    // the writers would rise and fall with each pass.
+    const uint64_t pending = each == relocating_ ? pending_bytes_ : 0;
+    const uint64_t freed = each == relocating_ ? freed_bytes_ : 0;
+    const uint64_t estimate = each->merged_garbage + (each->reported - each->merged);
+    each->dead =
+        std::min(MinusOrZero(each->bytes.all(), pending),
+                 std::max(MinusOrZero(each->bytes.garbage, pending), MinusOrZero(estimate, freed)));
+  }
   hints_ = ColumnBytes::Of(*database_.db(), database_.HandleOf(Column::kHints));
-  scratch_bytes_kept_ = ScratchBytesKept(records_.tables, records_.blobs, settings_.memtable_bytes);
+  scratch_bytes_kept_ =
+      ScratchBytesKept(records_.bytes.tables + bodies_.bytes.tables,
+                       records_.bytes.blobs + bodies_.bytes.blobs, settings_.memtable_bytes);
   const uint64_t free_bytes = free_bytes_();
   policy_.room_bytes = MinusOrZero(free_bytes, FreeBytesNeeded());
   policy_.scratch_bytes = MinusOrZero(free_bytes, BytesToOpen(database_.dir(), settings_));
 
-  // Most files of a relocation go only at its end. They count as going bit by bit, or the rate of
-  // the writers would rise and fall with each pass.
-  const uint64_t bytes = MinusOrZero(records_.all(), pending_bytes_);
-  const uint64_t estimate = merged_garbage_ + (reported_records_ - merged_records_);
-  const uint64_t dead = std::min(bytes, std::max(MinusOrZero(records_.garbage, pending_bytes_),
-                                                 MinusOrZero(estimate, freed_bytes_)));
+  const uint64_t bytes = MinusOrZero(records_.bytes.all() + bodies_.bytes.all(), pending_bytes_);
+  const uint64_t dead = std::min(bytes, records_.dead + bodies_.dead);
   policy_.live_bytes = bytes - dead;
   policy_.dead_bytes = dead;
   dead_bytes_ = dead + pending_bytes_ + DeadHintBytes();
   overdue_bytes_ = policy_.OverdueBytes();
+  if (is_running_) database_.PaceDeletions(policy_.TrashBytesMax());
   // Only growth is debt, so a large deletion slows no writer down.
   lowest_bytes_ = overdue_bytes_ == 0 ? bytes : std::min(lowest_bytes_, bytes);
   debt_bytes_ = std::min<uint64_t>(overdue_bytes_, bytes - lowest_bytes_);

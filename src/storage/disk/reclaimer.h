@@ -62,12 +62,23 @@ class Reclaimer final : private ReclaimPass::Owner {
  private:
   using Clock = std::chrono::steady_clock;
 
+  // Records or bodies. They share one allowance, and a pass takes the one with more dead bytes.
+  struct Values {
+    const Column column;
+    std::atomic<uint64_t> reported{0};  // since the start; all else is of the reclaimer's thread
+    ColumnBytes bytes = {};
+    uint64_t dead = 0;
+    uint64_t merged = 0;          // of the reported bytes
+    uint64_t merged_garbage = 0;  // what the last pass has left
+    bool owes_merge = false;      // whatever was reported
+  };
+
   void Run();
   bool Sleep(Clock::duration time);  // false: it is to stop
   Outcome ReclaimIfDue();
   uint64_t DeadHintBytes() const;
   bool AreHintsDue() const;
-  bool ReclaimRecords();
+  bool ReclaimValues(Values& values);
   bool ReclaimHints();
   void FreeLogs();
   void Measure();
@@ -79,8 +90,9 @@ class Reclaimer final : private ReclaimPass::Owner {
   const RocksSettings settings_;
   const std::function<uint64_t()> free_bytes_;
 
+  Values records_{Column::kRecords}, bodies_{Column::kBodies};
   // Since the start; they only grow.
-  std::atomic<uint64_t> reported_records_{0}, reported_hints_{0}, relocated_bytes_{0};
+  std::atomic<uint64_t> reported_hints_{0}, relocated_bytes_{0};
   std::atomic<uint64_t> dead_bytes_{0}, overdue_bytes_{0}, scratch_bytes_kept_{0};
   std::atomic<double> pressure_{0};
   std::atomic<bool> is_suspected_{false};
@@ -91,10 +103,10 @@ class Reclaimer final : private ReclaimPass::Owner {
 
   // Of its thread.
   GarbagePolicy policy_;
-  ColumnBytes records_, hints_;
-  uint64_t merged_records_ = 0, merged_hints_ = 0;  // of the reported bytes
-  uint64_t merged_garbage_ = 0;                     // what the last pass has left
-  bool owes_merge_ = false;                         // whatever was reported
+  bool is_running_ = false;
+  ColumnBytes hints_;
+  uint64_t merged_hints_ = 0;  // of the reported bytes
+  const Values* relocating_ = nullptr;
   BlobBytes chosen_;            // the files of the relocation that runs, as they were at its start
   uint64_t freed_bytes_ = 0;    // of their garbage, in proportion to what was copied
   uint64_t pending_bytes_ = 0;  // of those files, which count as freed but are still there

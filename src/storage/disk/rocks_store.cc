@@ -19,6 +19,7 @@
 #include "disk/reserve.h"
 #include "disk/rocks_snapshot.h"
 #include "rocks/page_cache_reads.h"
+#include "store/header.h"
 #include "store/patch.h"
 #include "system/log.h"
 #include "system/worker_pool.h"
@@ -56,7 +57,7 @@ Found FoundOf(const rocksdb::Status& status) {
   return status.IsNotFound() ? Found::kMissing : Found::kNotInMemory;
 }
 
-// A value that has no patches. DB::Get will not do: RocksDB 7.8 runs into an
+// Appends a value that has no patches. DB::Get will not do: RocksDB 7.8 runs into an
 // assertion where it has patches in memory, and not the blob that they are for. Here it leaves out
 // such a blob, and says that the answer is incomplete if there is more than one piece.
 rocksdb::Status GetUnpatched(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle,
@@ -71,7 +72,7 @@ rocksdb::Status GetUnpatched(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handl
       db.GetMergeOperands(options, handle, SliceOf(key), &piece, &one, &pieces);
   if (!status.ok()) return status;
   if (pieces != 1 || MayBePatch(piece.ToStringView())) return rocksdb::Status::Incomplete();
-  value->assign(piece.ToStringView());
+  value->append(piece.ToStringView());
   return status;
 }
 
@@ -86,20 +87,13 @@ rocksdb::Status GetFromPageCache(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* h
 }
 
 rocksdb::Status CheckEntry(const RocksSettings& settings, Column column, std::string_view key,
-                           std::string_view value) {
-  if (settings.is_valid(column, key, value)) return rocksdb::Status::OK();
+                           std::string_view value, bool omits_body = false) {
+  const bool lacks_body = column == Column::kRecords && !omits_body && IsOnlyHeader(value);
+  if (!lacks_body && settings.is_valid(column, key, value)) return rocksdb::Status::OK();
   constexpr size_t kKeyBytesShown = 64;
   return rocksdb::Status::Corruption(fmt::format("the entry {} in the column {} does not decode",
                                                  HexEncode(key.substr(0, kKeyBytesShown)),
                                                  kColumnNames[static_cast<size_t>(column)]));
-}
-
-rocksdb::Status CheckEntries(const RocksSettings& settings, Column column, const Page& page) {
-  rocksdb::Status status;
-  for (size_t i = 0; i < page.size() && status.ok(); ++i) {
-    status = CheckEntry(settings, column, page[i].key, page[i].value);
-  }
-  return status;
 }
 
 // A start needs all of these columns, so it cannot wait for other replicas to answer instead.
@@ -137,6 +131,7 @@ absl::StatusOr<std::unique_ptr<RocksStore>> RocksStore::Open(const std::string& 
   rocksdb::ColumnFamilyHandle* meta = (*database)->HandleOf(Column::kMeta);
   absl::Status status = logs.counts.Load((*database)->db(), meta);
   if (status.ok()) status = logs.digests.Load((*database)->db(), meta);
+  if (status.ok()) status = logs.kept.Load((*database)->db(), meta);
   if (status.ok()) status = CheckColumnsOfStart(**database, settings);
   if (!status.ok()) {
     return absl::DataLossError(fmt::format("the data directory {} cannot be read: {}", dir,
@@ -154,6 +149,7 @@ RocksStore::RocksStore(std::unique_ptr<Database> database, const RocksSettings& 
       reclaimer_(*database_, settings, [this] { return FreeDiskBytes(dir()); }),
       counts_at_open_(logs.counts.summary()),
       digests_at_open_(logs.digests.summary().Known()),
+      kept_at_open_(logs.kept.summary()),
       commit_thread_(std::make_unique<CommitThread>(*database_, stored_keys_, reclaimer_, settings,
                                                     std::move(logs))) {}
 
@@ -174,6 +170,15 @@ void RocksStore::Close() {
 void RocksStore::RenewReadBudget() { read_budget_bytes = kReadBudgetBytes; }
 
 Found RocksStore::Get(Column column, std::string_view key, std::string* value) {
+  return GetAtOnce(column, key, value, /*omits_body=*/false);
+}
+
+Found RocksStore::GetHeader(std::string_view key, std::string* value) {
+  return GetAtOnce(Column::kRecords, key, value, /*omits_body=*/true);
+}
+
+Found RocksStore::GetAtOnce(Column column, std::string_view key, std::string* value,
+                            bool omits_body) {
   lookups_.fetch_add(1, std::memory_order_relaxed);
   const bool is_record = column == Column::kRecords;
   if (is_record && !stored_keys_.MayHave(key)) return Found::kMissing;
@@ -187,8 +192,16 @@ Found RocksStore::Get(Column column, std::string_view key, std::string* value) {
       database_->Read(column, [&](rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle) {
         // In RocksDB 9.10, GetMergeOperands on a read-only database fails an assertion.
         if (database_->is_read_only()) return rocksdb::Status::Incomplete();
-        return reads_files ? GetFromPageCache(db, handle, key, value)
-                           : GetUnpatched(db, handle, rocksdb::kBlockCacheTier, key, value);
+        const auto append = [&](rocksdb::ColumnFamilyHandle* from) {
+          return reads_files ? GetFromPageCache(db, from, key, value)
+                             : GetUnpatched(db, from, rocksdb::kBlockCacheTier, key, value);
+        };
+        value->clear();
+        rocksdb::Status first = append(handle);
+        if (!first.ok() || !is_record || omits_body || !HasHeader(*value)) return first;
+        const bool has_body =
+            database_->has_bodies() && append(database_->HandleOf(Column::kBodies)).ok();
+        return has_body ? first : rocksdb::Status::Incomplete();
       });
   const Found found = FoundOf(status);
   odds.Note(found != Found::kNotInMemory);
@@ -200,9 +213,35 @@ Found RocksStore::Get(Column column, std::string_view key, std::string* value) {
 
 rocksdb::Status RocksStore::ReadValid(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle,
                                       const rocksdb::ReadOptions& options, Column column,
-                                      std::string_view key, std::string* value) const {
-  const rocksdb::Status status = db.Get(options, handle, SliceOf(key), value);
-  return status.ok() ? CheckEntry(settings_, column, key, *value) : status;
+                                      std::string_view key, std::string* value,
+                                      bool omits_body) const {
+  rocksdb::Status status = db.Get(options, handle, SliceOf(key), value);
+  if (!status.ok()) return status;
+  if (column != Column::kRecords || omits_body || !HasHeader(*value) || !database_->has_bodies())
+    return CheckEntry(settings_, column, key, *value, omits_body);
+  rocksdb::PinnableSlice body;
+  status = db.Get(options, database_->HandleOf(Column::kBodies), SliceOf(key), &body);
+  if (!status.ok() && !status.IsNotFound()) return status;
+  status = CheckEntry(settings_, column, key, value->append(body.ToStringView()));
+  if (status.ok() || options.snapshot != nullptr) return status;
+  // A write may have come between the two reads. A snapshot takes the database's mutex.
+  rocksdb::ManagedSnapshot snapshot(&db);
+  rocksdb::ReadOptions at_once = options;
+  at_once.snapshot = snapshot.snapshot();
+  return at_once.snapshot == nullptr ? status : ReadValid(db, handle, at_once, column, key, value);
+}
+
+rocksdb::Status RocksStore::ReadValidPage(rocksdb::DB& db, const ScanRequest& request,
+                                          const rocksdb::Snapshot* snapshot, Page* page) const {
+  const bool has_bodies = request.column == Column::kRecords && !request.omits_bodies;
+  std::optional<rocksdb::ManagedSnapshot> own;
+  if (has_bodies && snapshot == nullptr) snapshot = own.emplace(&db).snapshot();
+  rocksdb::Status status =
+      PageReader(db, database_->HandleOf(request.column), request)
+          .Read(page, snapshot, has_bodies ? database_->HandleOf(Column::kBodies) : nullptr);
+  for (auto entry = page->begin(); entry != page->end() && status.ok(); ++entry)
+    status = CheckEntry(settings_, request.column, entry->key, entry->value, request.omits_bodies);
+  return status;
 }
 
 Found RocksStore::Load(Column column, std::string_view key, std::string* value) {
@@ -244,13 +283,23 @@ std::vector<Found> RocksStore::TryLoad(std::span<const std::string> keys,
 
 std::vector<std::string> RocksStore::LoadAll(Column column,
                                              std::span<const std::string_view> keys) {
+  return LoadUncached(column, keys, /*omits_bodies=*/false);
+}
+
+std::vector<std::string> RocksStore::LoadHeaders(std::span<const std::string_view> keys) {
+  return LoadUncached(Column::kRecords, keys, /*omits_bodies=*/true);
+}
+
+std::vector<std::string> RocksStore::LoadUncached(Column column,
+                                                  std::span<const std::string_view> keys,
+                                                  bool omits_bodies) {
   rocksdb::ReadOptions options;
   options.fill_cache = false;
   std::vector<std::string> values(keys.size());
   for (size_t i = 0; i < keys.size(); ++i) {
     const bool found =
         ReadForSure(column, [&](rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle) {
-          return ReadValid(db, handle, options, column, keys[i], &values[i]);
+          return ReadValid(db, handle, options, column, keys[i], &values[i], omits_bodies);
         });
     if (!found) values[i].clear();
   }
@@ -274,10 +323,9 @@ void RocksStore::FreeDeleted() {
 
 Page RocksStore::Scan(const ScanRequest& request) {
   Page page;
-  ReadForSure(request.column, [&](rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle) {
+  ReadForSure(request.column, [&](rocksdb::DB& db, rocksdb::ColumnFamilyHandle*) {
     page = Page();
-    const rocksdb::Status status = PageReader(db, handle, request).Read(&page);
-    return status.ok() ? CheckEntries(settings_, request.column, page) : status;
+    return ReadValidPage(db, request, nullptr, &page);
   });
   return page;
 }
@@ -300,11 +348,10 @@ bool RocksStore::Freeze(uint64_t snapshot, uint64_t frozen_ms_max) {
 
 std::optional<Page> RocksStore::ScanSnapshot(uint64_t snapshot, const ScanRequest& request) {
   Page page;
-  const auto read = [&](rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle) {
+  const auto read = [&](rocksdb::DB& db, rocksdb::ColumnFamilyHandle*) {
     const auto found = database_->FindSnapshot(snapshot);
     if (found == nullptr) return rocksdb::Status::Expired();
-    const rocksdb::Status status = PageReader(db, handle, request).Read(&page, found->snapshot());
-    return status.ok() ? CheckEntries(settings_, request.column, page) : status;
+    return ReadValidPage(db, request, found->snapshot(), &page);
   };
   const rocksdb::Status status = database_->Read(request.column, read);
   if (status.IsCorruption()) NoteUnreadable(status);
@@ -325,7 +372,8 @@ std::optional<StoredDigests> RocksStore::DigestsOfSnapshot(uint64_t snapshot) {
   return log.summary();
 }
 
-// A compaction may delete the file meanwhile. Then the next attempt does not list it.
+// A compaction may delete the file meanwhile, which cuts it short. Then the next attempt does not
+// list it.
 std::optional<VerifiedFile> RocksStore::VerifyFile(uint32_t share, uint32_t shares,
                                                    uint64_t after) {
   VerifiedFile next;
@@ -340,7 +388,9 @@ std::optional<VerifiedFile> RocksStore::VerifyFile(uint32_t share, uint32_t shar
     const auto& file =
         *std::ranges::min_element(files, {}, &rocksdb::LiveFileMetaData::file_number);
     next = {file.file_number, file.size};
-    return rocksdb::VerifySstFileChecksum({}, {}, file.db_path + file.name);
+    const std::string path = file.db_path + file.name;
+    const rocksdb::Status checked = rocksdb::VerifySstFileChecksum({}, {}, path);
+    return db.GetEnv()->FileExists(path).ok() ? checked : rocksdb::Status::PathNotFound();
   };
   rocksdb::Status status = database_->Read(Column::kRecords, verify);
   for (int reads = 1; !status.ok() && reads < kReadsAtOnce; ++reads)

@@ -56,12 +56,14 @@ class RocksStore : public Store {
   uint64_t Commit(Batch batch) override { return commit_thread_->Commit(std::move(batch)); }
   uint64_t durable() const override { return commit_thread_->durable(); }
   Found Get(Column column, std::string_view key, std::string* value) override;
+  Found GetHeader(std::string_view key, std::string* value) override;
   void RenewReadBudget() override;
   Found Load(Column column, std::string_view key, std::string* value) override;
   // Several records. Some may be left out, as kNotInMemory, where others are large or they cannot
   // be read now: Load has them in time. Blocks, while the device reads their blocks in parallel.
   std::vector<Found> TryLoad(std::span<const std::string> keys, std::vector<std::string>* values);
   std::vector<std::string> LoadAll(Column column, std::span<const std::string_view> keys) override;
+  std::vector<std::string> LoadHeaders(std::span<const std::string_view> keys) override;
   Page Scan(const ScanRequest& request) override;
   void ReadColumn(Column column, ReadSnapshot read) override;
   bool Freeze(uint64_t snapshot, uint64_t frozen_ms_max) override;
@@ -74,6 +76,7 @@ class RocksStore : public Store {
   // As they were when the store was opened.
   Counts LoadCounts() override { return counts_at_open_; }
   std::vector<DigestChange> LoadDigests() override { return digests_at_open_; }
+  KeptTotals LoadKept() override { return kept_at_open_; }
 
   const std::string& dir() const { return database_->dir(); }
   uint64_t last_sequence() const override { return commit_thread_->last_sequence(); }
@@ -121,7 +124,13 @@ class RocksStore : public Store {
   bool ReadForSure(Column column, const Function& read);
   rocksdb::Status ReadValid(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle,
                             const rocksdb::ReadOptions& options, Column column,
-                            std::string_view key, std::string* value) const;
+                            std::string_view key, std::string* value,
+                            bool omits_body = false) const;
+  rocksdb::Status ReadValidPage(rocksdb::DB& db, const ScanRequest& request,
+                                const rocksdb::Snapshot* snapshot, Page* page) const;
+  Found GetAtOnce(Column column, std::string_view key, std::string* value, bool omits_body);
+  std::vector<std::string> LoadUncached(Column column, std::span<const std::string_view> keys,
+                                        bool omits_bodies);
   void NoteUnreadable(const rocksdb::Status& error);
   bool cannot_be_read() const;
 
@@ -131,6 +140,7 @@ class RocksStore : public Store {
   Reclaimer reclaimer_;
   const Counts counts_at_open_;
   const std::vector<DigestChange> digests_at_open_;
+  const KeptTotals kept_at_open_;
   std::unique_ptr<CommitThread> commit_thread_;
   std::atomic<bool> started_{false};
   MemoryOdds block_cache_odds_, page_cache_odds_;

@@ -107,5 +107,6 @@ void SummaryLog<Format>::AppendSnapshot(rocksdb::ColumnFamilyHandle* meta,
 
 template class SummaryLog<CountsFormat>;
 template class SummaryLog<DigestsFormat>;
+template class SummaryLog<KeptFormat>;
 
 }  // namespace kindred

@@ -22,6 +22,7 @@
 
 #include "absl/status/status.h"
 #include "store/counts.h"
+#include "store/kept_totals.h"
 #include "store/stored_digests.h"
 
 namespace kindred {
@@ -42,6 +43,15 @@ struct DigestsFormat {
   static constexpr std::string_view kMeaning = "the digests of slots";
   static constexpr auto kEncode = EncodeDigestChanges;
   static constexpr auto kDecode = DecodeDigestChanges;
+};
+
+struct KeptFormat {
+  using Summary = KeptTotals;
+  using Change = KeptChange;
+  static constexpr std::string_view kName = "kept-bytes";
+  static constexpr std::string_view kMeaning = "the sizes of the databases";
+  static constexpr auto kEncode = EncodeKeptChanges;
+  static constexpr auto kDecode = DecodeKeptChanges;
 };
 
 template <typename Format>
@@ -75,6 +85,7 @@ using DigestLog = SummaryLog<DigestsFormat>;
 struct SummaryLogs {
   CountLog counts;
   DigestLog digests;
+  SummaryLog<KeptFormat> kept;
 };
 
 }  // namespace kindred

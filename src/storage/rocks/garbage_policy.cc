@@ -27,6 +27,11 @@ uint64_t GarbagePolicy::AllowedBytes() const {
   return std::clamp(room_bytes / 2, on_full_disk, usual);
 }
 
+uint64_t GarbagePolicy::TrashBytesMax() const {
+  const uint64_t bytes = live_bytes / 5 + 12 * memtable_bytes;
+  return room_bytes > 2 * bytes ? bytes : 0;
+}
+
 std::vector<rocksdb::BlobMetaData> GarbagePolicy::Choose(
     std::vector<rocksdb::BlobMetaData> files) const {
   uint64_t bytes = 0, garbage = 0;

@@ -18,6 +18,8 @@ struct GarbagePolicy {
   // With more dead bytes than this a pass is due.
   uint64_t AllowedBytes() const;
   uint64_t OverdueBytes() const { return dead_bytes - std::min(dead_bytes, AllowedBytes()); }
+  // Of obsolete files that may wait to be deleted: those of one pass, and logs. None without room.
+  uint64_t TrashBytesMax() const;
 
   // The files that free the most for each byte that is copied, as many as one pass takes.
   std::vector<rocksdb::BlobMetaData> Choose(std::vector<rocksdb::BlobMetaData> files) const;

@@ -28,7 +28,9 @@ LevelShape Tight(uint64_t memtable_bytes) {
           .file_factor = 2};
 }
 
-LevelShape ForBlobs(uint64_t memtable_bytes) {
+}  // namespace
+
+LevelShape LevelShape::ForBlobs(uint64_t memtable_bytes) {
   return {.memtable_bytes = memtable_bytes,
           .first_level_bytes = memtable_bytes / 16,
           .level_factor = 10,
@@ -36,8 +38,6 @@ LevelShape ForBlobs(uint64_t memtable_bytes) {
           .file_factor = 2,
           .is_for_blobs = true};
 }
-
-}  // namespace
 
 LevelShape LevelShape::For(uint64_t data_bytes, uint64_t memtable_bytes, uint64_t blob_bytes) {
   if (IsMostlyBlobs(data_bytes, blob_bytes, memtable_bytes)) return ForBlobs(memtable_bytes);

@@ -23,6 +23,7 @@ struct LevelShape {
 
   // For so much data in tables and in blob files, and memtables that may have this size.
   static LevelShape For(uint64_t data_bytes, uint64_t memtable_bytes, uint64_t blob_bytes = 0);
+  static LevelShape ForBlobs(uint64_t memtable_bytes);
   static bool IsMostlyBlobs(uint64_t table_bytes, uint64_t blob_bytes, uint64_t memtable_bytes) {
     return blob_bytes > 16 * table_bytes + 2 * memtable_bytes;
   }

@@ -201,6 +201,13 @@ class PageCacheFileSystem : public rocksdb::FileSystemWrapper {
     return FileSystemWrapper::DeleteFile(path, options, debug);
   }
 
+  // A file that is deleted bit by bit gets another name first.
+  IOStatus RenameFile(const std::string& path, const std::string& target, const IOOptions& options,
+                      IODebugContext* debug) override {
+    blob_files_->Close(path);
+    return FileSystemWrapper::RenameFile(path, target, options, debug);
+  }
+
   // The opening of a blob file begins with this.
   IOStatus GetFileSize(const std::string& path, const IOOptions& options, uint64_t* bytes,
                        IODebugContext* debug) override {

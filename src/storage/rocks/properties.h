@@ -19,6 +19,7 @@ inline uint64_t IntProperty(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* column
 struct ColumnBytes {
   static ColumnBytes Of(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* column) {
     using Properties = rocksdb::DB::Properties;
+    if (column == nullptr) return {};
     return {.memtables = IntProperty(db, column, Properties::kCurSizeAllMemTables),
             .tables = IntProperty(db, column, Properties::kLiveSstFilesSize),
             .blobs = IntProperty(db, column, Properties::kLiveBlobFileSize),

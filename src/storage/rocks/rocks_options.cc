@@ -101,6 +101,23 @@ rocksdb::ColumnFamilyOptions MakeRecordsOptions(const RocksSettings& settings,
   return options;
 }
 
+void SetShape(const LevelShape& shape, rocksdb::ColumnFamilyOptions* options) {
+  options->write_buffer_size = shape.memtable_bytes;
+  options->max_bytes_for_level_base = shape.first_level_bytes;
+  options->max_bytes_for_level_multiplier = shape.level_factor;
+  options->target_file_size_base = shape.file_bytes;
+  options->target_file_size_multiplier = shape.file_factor;
+}
+
+// Its tables hold only references to blobs.
+void TuneForBodies(const RocksSettings& settings, rocksdb::ColumnFamilyOptions* options) {
+  SetShape(LevelShape::ForBlobs(settings.memtable_bytes), options);
+  options->memtable_factory = NewSkipListMemtableFactory();
+  options->min_blob_size = 0;
+  options->sample_for_compression = 0;
+  options->compression = options->bottommost_compression = rocksdb::kNoCompression;
+}
+
 // Its entries are rewritten often, and are mostly hashes and times.
 void TuneForExpiry(rocksdb::ColumnFamilyOptions* options,
                    const std::shared_ptr<rocksdb::Cache>& cache) {
@@ -157,12 +174,7 @@ void SetUpLog(const RocksSettings& settings, rocksdb::DBOptions* options) {
 }  // namespace
 
 void SetMemtableBytes(size_t bytes, rocksdb::ColumnFamilyOptions* options) {
-  const LevelShape shape = LevelShape::For(0, bytes);
-  options->write_buffer_size = shape.memtable_bytes;
-  options->max_bytes_for_level_base = shape.first_level_bytes;
-  options->max_bytes_for_level_multiplier = shape.level_factor;
-  options->target_file_size_base = shape.file_bytes;
-  options->target_file_size_multiplier = shape.file_factor;
+  SetShape(LevelShape::For(0, bytes), options);
 }
 
 std::unordered_map<std::string, std::string> LastLevelCompression(bool dense) {
@@ -206,12 +218,13 @@ std::vector<rocksdb::ColumnFamilyDescriptor> MakeColumnFamilies(
   std::vector<rocksdb::ColumnFamilyDescriptor> families;
   for (size_t i = 0; i < kColumns; ++i) {
     const auto column = static_cast<Column>(i);
-    families.emplace_back(kColumnNames[i], column == Column::kRecords
+    families.emplace_back(kColumnNames[i], column == Column::kRecords || column == Column::kBodies
                                                ? MakeRecordsOptions(settings, cache, pace)
                                                : MakeColumnOptions(cache, pace));
   }
   TuneForExpiry(&families[static_cast<size_t>(Column::kExpiry)].options, cache);
   TuneForSearch(&families[static_cast<size_t>(Column::kSearch)].options);
+  TuneForBodies(settings, &families[static_cast<size_t>(Column::kBodies)].options);
   return families;
 }
 

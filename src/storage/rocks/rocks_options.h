@@ -56,7 +56,7 @@ struct RocksSettings {
       [](Column, std::string_view, std::string_view) { return true; };
 };
 
-inline constexpr size_t kSmallMemtableBytes = 16u << 20;  // of the columns other than the records
+inline constexpr size_t kSmallMemtableBytes = 16u << 20;  // but for records and bodies
 
 // With less than this free nothing is written.
 inline uint64_t LeastFreeBytes(const RocksSettings& settings) {
@@ -64,9 +64,9 @@ inline uint64_t LeastFreeBytes(const RocksSettings& settings) {
 }
 
 // The names of the column families, in the order of Column. kSearch is in the one that every
-// RocksDB has, so directories of earlier releases have it too.
-inline constexpr std::array<const char*, kColumns> kColumnNames = {"records", "expiry", "hints",
-                                                                   "meta", "default"};
+// RocksDB has, so directories of earlier releases have it too. Only format 6 has the last.
+inline constexpr std::array<const char*, kColumns> kColumnNames = {"records", "expiry",  "hints",
+                                                                   "meta",    "default", "bodies"};
 
 rocksdb::DBOptions MakeDbOptions(const RocksSettings& settings);
 

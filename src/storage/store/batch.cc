@@ -33,8 +33,8 @@ void Batch::PutEncoded(Column column, std::string_view key, size_t value_bytes, 
   entry.end = bytes_.size();
 }
 
-void Batch::Patch(std::string_view key, std::string patch) {
-  Add(Column::kRecords, What::kPatch, key, std::move(patch));
+void Batch::Patch(std::string_view key, std::string patch, Column column) {
+  Add(column, What::kPatch, key, std::move(patch));
 }
 
 void Batch::Delete(Column column, std::string_view key) { AddKey(column, What::kDelete, key, 0); }

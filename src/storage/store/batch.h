@@ -14,14 +14,22 @@
 #include "absl/container/inlined_vector.h"
 #include "absl/functional/function_ref.h"
 #include "store/counts.h"
+#include "store/kept_totals.h"
 #include "store/stored_digests.h"
 
 namespace kindred {
 
-enum class Column : uint8_t { kRecords = 0, kExpiry = 1, kHints = 2, kMeta = 3, kSearch = 4 };
-inline constexpr size_t kColumns = 5;
+enum class Column : uint8_t {
+  kRecords = 0,
+  kExpiry = 1,
+  kHints = 2,
+  kMeta = 3,
+  kSearch = 4,
+  kBodies = 5,  // see store/header.h
+};
+inline constexpr size_t kColumns = 6;
 
-// Records of this size are kept in blob files, beside the tables.
+// Entries of `records` of this size are kept in blob files, beside the tables. All bodies are.
 inline constexpr size_t kBlobBytesMin = 4096;
 
 // About how many stored bytes some changes make dead (disk/reclaimer.h).
@@ -36,6 +44,7 @@ struct DeadBytes {
   }
 
   uint64_t records = 0;
+  uint64_t bodies = 0;
   uint64_t hints = 0;
 };
 
@@ -56,8 +65,8 @@ class Batch {
   // `encode` appends the value, which has about `value_bytes`, to the string that it is given.
   using Encode = absl::FunctionRef<void(std::string* out)>;
   void PutEncoded(Column column, std::string_view key, size_t value_bytes, Encode encode);
-  // Of a record; see store/patch.h.
-  void Patch(std::string_view key, std::string patch);
+  // Of a record or a body; see store/patch.h.
+  void Patch(std::string_view key, std::string patch, Column column = Column::kRecords);
   void Delete(Column column, std::string_view key);
   // Of kExpiry or kSearch, up to but without `until`.
   void DeleteRange(Column column, std::string_view from, std::string until);
@@ -69,6 +78,7 @@ class Batch {
 
   absl::InlinedVector<CountChange, 1> counts;    // how the numbers of live keys change with it
   absl::InlinedVector<DigestChange, 1> digests;  // and the digests of slots
+  absl::InlinedVector<KeptChange, 1> kept;       // and the bytes that count for `maxmemory`
   DeadBytes dead;
   // No reply waits for it, so it may wait a moment for the sync of a later batch.
   bool is_deferrable = false;

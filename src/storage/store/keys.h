@@ -1,8 +1,9 @@
 // The layout of the stored keys. All integers are big-endian, so that the order of the bytes is the
 // order of the ring: a slot is one range, a place is one range, and a scan's cursor is a place.
 //
-//   records  [slot u16][place u32][db u8][key]     -> record
+//   records  [slot u16][place u32][db u8][key]     -> record, or header (store/header.h)
 //            A page of a collection has the last place of its slot, and kPageFlag in its db.
+//   bodies   [record key]                          -> record
 //   expiry   [ms u64][record key]                  -> empty
 //   hints    [node id, 40 bytes][record key]       -> see replica/hints.h
 //   meta     a name, such as "identity" or "grant/0007", or "group/" and a group's first dot
@@ -35,6 +36,13 @@ inline constexpr std::string_view kFormatKey = "format";
 inline constexpr char kFormatOfStrings = 3;
 inline constexpr char kFormatOfCollections = 4;
 inline constexpr char kFormatOfRedis8 = 5;
+// 6 has the column `bodies`. Which of 3 to 5 its values need is then kept under the second name.
+inline constexpr char kFormatOfHeaders = 6;
+inline constexpr std::string_view kValueFormatKey = "value-format";
+
+// In `meta`: the record key up to which old records have got their headers; empty: all have
+// (maintenance/splitter.h).
+inline constexpr std::string_view kSplitPositionKey = "split-position";
 
 // In `meta`: the data format that the cluster has finalized, in decimal. The store raises the
 // directory to that format before it writes the entry. Deleting the entry does not lower it again.

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "store/header.h"
 #include "store/patch.h"
 
 namespace kindred {
@@ -36,14 +37,38 @@ uint64_t MemoryStore::Commit(Batch batch) {
   return queued_;
 }
 
+bool MemoryStore::NeedsDisk() {
+  return not_in_memory_chance_ > 0 && random_.Chance(not_in_memory_chance_);
+}
+
 Found MemoryStore::Get(Column column, std::string_view key, std::string* value) {
-  if (not_in_memory_chance_ > 0 && random_.Chance(not_in_memory_chance_)) {
-    return Found::kNotInMemory;
-  }
-  return Load(column, key, value);
+  return NeedsDisk() ? Found::kNotInMemory : Load(column, key, value);
+}
+
+Found MemoryStore::GetHeader(std::string_view key, std::string* value) {
+  return NeedsDisk() ? Found::kNotInMemory : LoadEntry(Column::kRecords, key, value);
 }
 
 Found MemoryStore::Load(Column column, std::string_view key, std::string* value) {
+  const Found found = LoadEntry(column, key, value);
+  if (found == Found::kFound && column == Column::kRecords) AppendBody(columns_, key, value);
+  return found;
+}
+
+void MemoryStore::AppendBody(const Columns& columns, std::string_view key, std::string* value) {
+  if (!HasHeader(*value)) return;
+  const auto& bodies = columns[static_cast<size_t>(Column::kBodies)];
+  if (const auto body = bodies.find(key); body != bodies.end()) value->append(body->second);
+  ++bodies_read_;
+}
+
+std::vector<std::string> MemoryStore::LoadHeaders(std::span<const std::string_view> keys) {
+  std::vector<std::string> values(keys.size());
+  for (size_t i = 0; i < keys.size(); ++i) LoadEntry(Column::kRecords, keys[i], &values[i]);
+  return values;
+}
+
+Found MemoryStore::LoadEntry(Column column, std::string_view key, std::string* value) const {
   const auto& entries = columns_[static_cast<size_t>(column)];
   auto it = entries.find(key);
   if (it == entries.end()) return Found::kMissing;
@@ -100,7 +125,9 @@ Page MemoryStore::ScanColumns(const Columns& columns, const ScanRequest& request
       break;
     }
     page.push_back({it->first, it->second});
-    bytes += it->first.size() + it->second.size();
+    if (request.column == Column::kRecords && !request.omits_bodies)
+      AppendBody(columns, it->first, &page.back().value);
+    bytes += it->first.size() + page.back().value.size();
   }
   return page;
 }
@@ -138,6 +165,7 @@ void MemoryStore::ApplyFront() {
   }
   for (const CountChange& change : front.batch.counts) counts_.Apply(change);
   for (const DigestChange& change : front.batch.digests) digests_.Apply(change);
+  for (const KeptChange& change : front.batch.kept) kept_.Apply(change);
   durable_ = front.sequence;
   queue_.pop_front();
 }

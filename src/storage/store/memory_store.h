@@ -27,8 +27,10 @@ class MemoryStore : public Store {
   uint64_t Commit(Batch batch) override;
   uint64_t durable() const override { return durable_; }
   Found Get(Column column, std::string_view key, std::string* value) override;
+  Found GetHeader(std::string_view key, std::string* value) override;
   Found Load(Column column, std::string_view key, std::string* value) override;
   std::vector<std::string> LoadAll(Column column, std::span<const std::string_view> keys) override;
+  std::vector<std::string> LoadHeaders(std::span<const std::string_view> keys) override;
   Page Scan(const ScanRequest& request) override;
   void ReadColumn(Column column, ReadSnapshot read) override;
   bool Freeze(uint64_t snapshot, uint64_t frozen_ms_max) override;
@@ -38,6 +40,7 @@ class MemoryStore : public Store {
   void ReleaseSnapshot(uint64_t snapshot) override;
   Counts LoadCounts() override { return counts_; }
   std::vector<DigestChange> LoadDigests() override { return digests_.Known(); }
+  KeptTotals LoadKept() override { return kept_; }
 
   // The last sequence that Commit gave out.
   uint64_t last_sequence() const override { return queued_; }
@@ -53,6 +56,8 @@ class MemoryStore : public Store {
   // How often Get pretends that it would need the disk. 0 at first.
   void set_not_in_memory_chance(double chance) { not_in_memory_chance_ = chance; }
 
+  uint64_t bodies_read() const { return bodies_read_; }
+
  private:
   struct Queued {
     uint64_t sequence;
@@ -61,13 +66,17 @@ class MemoryStore : public Store {
 
   using Columns = std::array<std::map<std::string, std::string, std::less<>>, kColumns>;
 
-  static Page ScanColumns(const Columns& columns, const ScanRequest& request);
+  Page ScanColumns(const Columns& columns, const ScanRequest& request);
+  bool NeedsDisk();
+  Found LoadEntry(Column column, std::string_view key, std::string* value) const;
+  void AppendBody(const Columns& columns, std::string_view key, std::string* value);
   void ApplyFront();
 
   // What is on the disk.
   Columns columns_;
   Counts counts_;
   StoredDigests digests_;
+  KeptTotals kept_;
   uint64_t durable_ = 0;
 
   // What is not on the disk yet. Invariant: sequences are in (durable_, queued_] and increasing.
@@ -79,6 +88,7 @@ class MemoryStore : public Store {
 
   Random random_;
   double not_in_memory_chance_ = 0;
+  uint64_t bodies_read_ = 0;
 };
 
 }  // namespace kindred

@@ -40,6 +40,7 @@ struct ScanRequest {
   // If set, it is asked about each key that is met. It returns a later key to skip to, or nothing
   // if this one is wanted.
   std::function<std::string(std::string_view key)> skip_to = {};
+  bool omits_bodies = false;  // of kRecords; see store/header.h
 };
 
 // What was read of it.
@@ -85,6 +86,8 @@ class Store {
   // Looks without waiting for the disk. May miss batches that are queued but not durable yet:
   // whoever queued them keeps their values until then.
   virtual Found Get(Column column, std::string_view key, std::string* value) = 0;
+  // The same of kRecords, but without the body of a large one.
+  virtual Found GetHeader(std::string_view key, std::string* value) = 0;
 
   // An event loop calls it once in each iteration. Until the next call, Get may read a few
   // milliseconds' worth from the kernel's page cache on this thread.
@@ -96,6 +99,7 @@ class Store {
   // Several at once, in their order; an empty value is none.
   virtual std::vector<std::string> LoadAll(Column column,
                                            std::span<const std::string_view> keys) = 0;
+  virtual std::vector<std::string> LoadHeaders(std::span<const std::string_view> keys) = 0;
 
   // Reads a page, with I/O: for worker threads. Sees all batches that were durable when it was
   // called. Ends early where it has had to pass over too much that is deleted.
@@ -133,6 +137,7 @@ class Store {
   virtual Counts LoadCounts() = 0;
   // The digests that are known, likewise.
   virtual std::vector<DigestChange> LoadDigests() = 0;
+  virtual KeptTotals LoadKept() = 0;
 };
 
 }  // namespace kindred

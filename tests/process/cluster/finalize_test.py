@@ -2,20 +2,11 @@
 back to the previous release."""
 
 import json
-import os
-import subprocess
 
 from http_client import request
 from kindred import Cluster, run, wait_until
 from outages import SMALL, attempt, field, finalized, kill, start_empty, tool
-from released_data import FOLDER
-
-
-def give_released_data(server, release="e6e01cb"):
-    os.mkdir(server.directory)
-    subprocess.run(["tar", "-xJf", os.path.join(FOLDER, f"{release}.tar.xz"), "-m",
-                    "--no-same-owner", "-C", server.directory], check=True)
-    return server
+from released_data import give_released_data
 
 
 def check_reports(server, is_finalized):

@@ -10,6 +10,7 @@ name in FEATURES; released_data_test.py checks each part in the folders that hav
 import glob
 import os
 import random
+import subprocess
 import sys
 import tarfile
 import time
@@ -42,6 +43,13 @@ LIBRARY = ("#!lua name={0}\n"
 TRIMMED = [b"%1500d" % n for n in range(3000)]
 # Each kind of data is written twice, under these prefixes.
 PLACES = ("table", "log")
+
+
+def give_released_data(server, release="e6e01cb"):
+    os.mkdir(server.directory)
+    subprocess.run(["tar", "-xJf", os.path.join(FOLDER, f"{release}.tar.xz"), "-m",
+                    "--no-same-owner", "-C", server.directory], check=True)
+    return server
 
 
 def strings(place):

@@ -144,6 +144,19 @@ def test_without_syncs_a_crash_may_leave_holes(directory):
     assert values(server) == all_values(without=range(20, WRITES))
 
 
+def test_salvage_gives_a_large_value_whose_patch_is_lost_the_header_of_what_is_left(directory):
+    server, large = Server(os.path.join(directory, "node"), free_port()), os.urandom(8 << 20)
+    with server.start().wait_ready().client() as client:
+        client("set", "large", large)
+        client("append", "large", "the lost patch")
+        client("append", "large", "a later one")
+    server.kill()
+    damage(log_of(server), b"the lost patch")
+    assert run_binary("salvage", server.directory)[0] == 0
+    with server.start().wait_ready().client() as client:
+        assert client("get", "large") == large
+
+
 def test_salvage_leaves_alone_what_is_no_ones_or_in_use_or_whole(directory):
     code, _, error = run_binary("salvage", directory)
     assert code == 1 and "is not a node's data directory" in error, error

@@ -57,21 +57,23 @@ TEST_F(KeptBytesTest, AFlushTakesThoseOfItsDatabaseButForWhatIsLater) {
 
 TEST(KeptBytes, KnowsOnlyKeysThatTheWalkHasPassed) {
   KeptBytes kept;
+  Batch batch;
   EXPECT_FALSE(kept.follows());
   kept.Begin();
-  kept.OnChange("b", 0, 0, 100);  // the walk will find it
-  EXPECT_EQ(kept.total(), 0u);
+  kept.OnChange("b", 0, 0, 100, &batch);  // the walk will find it
+  EXPECT_EQ(kept.total(), 0);
   kept.Count(0, 10);
   kept.Pass("b");
-  kept.OnChange("a", 0, 10, 30);
-  kept.OnChange("b", 0, 100, 200);
-  EXPECT_EQ(kept.total(), 30u);
+  kept.OnChange("a", 0, 10, 30, &batch);
+  kept.OnChange("b", 0, 100, 200, &batch);
+  EXPECT_EQ(kept.total(), 30);
   kept.Count(0, 200);
   kept.Pass({});
-  kept.OnChange("b", 0, 200, 0);
-  EXPECT_EQ(kept.total(), 30u);
+  kept.OnChange("b", 0, 200, 0, &batch);
+  EXPECT_EQ(kept.total(), 30);
+  EXPECT_EQ(batch.kept.at(0).bytes, -200) << "only changes after the walk are stored";
   kept.Stop();
-  EXPECT_EQ(kept.total(), 0u);
+  EXPECT_EQ(kept.total(), 0);
 }
 
 }  // namespace

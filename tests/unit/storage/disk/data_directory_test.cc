@@ -118,7 +118,8 @@ TEST(DataDirectory, ANewerFormatIsRefused) {
   EXPECT_EQ(ExchangeFormat(directory.path(), "\x04"), "\x03");
   EXPECT_EQ(ExchangeFormat(directory.path(), "\x05"), "\x04");
   EXPECT_EQ(ExchangeFormat(directory.path(), "\x06"), "\x05");
-  EXPECT_TRUE(Says(Refusal(directory.path()), "newer Kindred, in format 6"));
+  EXPECT_EQ(ExchangeFormat(directory.path(), "\x07"), "\x06");
+  EXPECT_TRUE(Says(Refusal(directory.path()), "newer Kindred, in format 7"));
 }
 
 TEST(DataDirectory, AnOlderFormatIsTakenOn) {

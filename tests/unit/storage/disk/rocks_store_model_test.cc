@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <map>
 #include <string>
@@ -12,6 +13,7 @@
 #include "base/edits.h"
 #include "base/random.h"
 #include "disk/rocks_store.h"
+#include "store/header.h"
 #include "store/keys.h"
 #include "store/patch.h"
 #include "tests/fixtures/store_fixture.h"
@@ -26,6 +28,7 @@ class RocksStoreModel : public testing::TestWithParam<uint64_t> {
 
   RocksStoreModel() : random_(Seed()) {
     while (noise_.size() < 2u << 20) ByteWriter(&noise_).U64(random_.Next());
+    std::ranges::replace(noise_, kHeaderMark, 'h');  // no record begins with it
     Reopen();
   }
 

@@ -1,0 +1,124 @@
+// How a stripe stores a record: whole or as a patch, and with a header if it is large
+// (store/header.h). And what it can do with the header alone.
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "base/check.h"
+#include "replica/record_patch.h"
+#include "replica/stripe.h"
+#include "store/header.h"
+#include "store/keys.h"
+
+namespace kindred {
+namespace {
+
+// An estimate.
+size_t EncodedBytesOf(const Record& record) {
+  constexpr size_t kVersionHeadBytes = 48;
+  size_t bytes = record.context.size() * sizeof(Dot);
+  for (const Version& version : record.versions)
+    bytes += kVersionHeadBytes + version.payload.size();
+  return bytes;
+}
+
+// What a header takes in `records`, for the count of dead bytes.
+constexpr size_t kUsualHeaderBytes = 64;
+
+}  // namespace
+
+void Stripe::StoreRecord(CachedRecord& entry, const Record& before, const Record& after,
+                         const Change* delta, Batch* batch) {
+  const std::string_view key = entry.key();
+  const bool is_large = IsLargeRecord(after, splitting_.body_bytes_min);
+  const Column column = is_large ? Column::kBodies : Column::kRecords;
+  if (is_large && !(entry.has_body && Sabotaged(splitting_.renew_headers)))
+    batch->Put(Column::kRecords, key, RecordHeader::Encode(after));
+  const bool may_patch = entry.is_as_stored && entry.has_body == is_large;
+  if (auto patch = may_patch ? PatchBetween(before, after, delta) : std::nullopt) {
+    if (delta != nullptr) RaiseFormat(kFormatOfRedis8, batch);
+    return batch->Patch(key, *std::move(patch), column);
+  }
+  const size_t bytes = EncodedBytesOf(after);
+  batch->PutEncoded(column, key, bytes, [&after](std::string* value) {
+    ByteWriter out(value);
+    after.Encode(out);
+  });
+  if (!entry.has_body) {
+    batch->dead.ReplaceRecord(EncodedBytesOf(before), is_large ? kUsualHeaderBytes : bytes);
+  } else if (is_large) {
+    batch->dead.bodies += EncodedBytesOf(before);
+  } else {
+    DeleteBody(entry, before, batch);
+  }
+  entry.has_body = is_large;
+}
+
+void Stripe::DeleteRecord(CachedRecord& entry, const Record& before, Batch* batch) {
+  batch->Delete(Column::kRecords, entry.key());
+  batch->dead.ReplaceRecord(entry.has_body ? kUsualHeaderBytes : EncodedBytesOf(before), 0);
+  if (entry.has_body) DeleteBody(entry, before, batch);
+}
+
+void Stripe::DeleteBody(CachedRecord& entry, const Record& before, Batch* batch) {
+  if (!Sabotaged(splitting_.delete_bodies)) batch->Delete(Column::kBodies, entry.key());
+  batch->dead.bodies += EncodedBytesOf(before);
+  entry.has_body = false;
+}
+
+// The record stays the same, and so do its digest, counts and expiry entries.
+bool Stripe::Split(CachedRecord& entry) {
+  if (entry.has_body) return true;
+  if (entry.logged != nullptr) return false;
+  if (!IsLargeRecord(entry.record, splitting_.body_bytes_min)) return true;
+  Batch batch;
+  batch.is_deferrable = true;
+  LogWhole(entry.key(), &batch);
+  StoreRecord(entry, entry.record, entry.record, nullptr, &batch);
+  loads_.OnChange(entry.key());
+  entry.logged_sequence = store_.Commit(std::move(batch));
+  return true;
+}
+
+CachedRecord* Stripe::FindOutline(std::string_view key) {
+  if (splitting_.body_bytes_min == 0) return FindUnlocking(key, /*to_write=*/false);
+  if (CachedRecord* entry = Borrow(key)) return entry;
+  std::string bytes;
+  const Found found = store_.GetHeader(key, &bytes);
+  if (found != Found::kFound || !HasHeader(bytes)) return Lend(key, found, bytes);
+  std::optional<RecordHeader> header = RecordHeader::Decode(bytes);
+  if (!header.has_value() ||
+      std::ranges::any_of(header->outline().versions, IsCollection, &Version::kind))
+    return FindToRead(key);
+  header->DropUpTo(flushed_[DbOf(key)]);
+  uncached_.key_bytes.assign(key.begin(), key.end());
+  uncached_.record = header->outline();
+  uncached_.settled = false;
+  return &uncached_;
+}
+
+CachedRecord* Stripe::CacheOutline(std::string_view key, const RecordHeader& header) {
+  CachedRecord* entry = cache_.Insert(key, header.outline());
+  entry->has_body = true;
+  cache_.Trim(store_.durable(), entry);
+  return entry;
+}
+
+// The outline is in the cache only until this returns.
+bool Stripe::WriteUnloaded(uint64_t as_of, std::string_view key, const RecordHeader& header,
+                           Record next) {
+  CHECK(StoredBytesOf(key, next) == 0);
+  if (header.omitted_bytes() == 0 || cache_.UseOf(key).has_value() || cache_.evicted() > as_of)
+    return false;
+  CachedRecord& entry = *CacheOutline(key, header);
+  Batch batch;
+  AddTo(&batch, entry, next);
+  batch.dead.bodies += header.omitted_bytes();
+  if (kept_.follows() && FlaggedDbOf(key) < kDatabases)
+    kept_.OnChange(key, DbOf(key), header.omitted_bytes(), 0, &batch);
+  Shown(entry, std::move(next), store_.Commit(std::move(batch)));
+  return true;
+}
+
+}  // namespace kindred

@@ -1,0 +1,72 @@
+"""Data format 6: large records have headers, so most jobs leave their values on the disk."""
+
+import os
+import random
+import time
+
+from kindred import Cluster, info, run, wait_until
+from outages import field, finalized, tool
+from released_data import give_released_data
+from small_jobs import read_bytes, read_until_quiet, send, small_jobs
+
+OPTIONS = ("--cache-bytes", "32mb", "--vnodes", 16)
+KEYS = range(1000)
+VALUE = os.urandom(50_000)
+DATA_BYTES = len(KEYS) * len(VALUE)
+
+
+def loaded(cluster):
+    cluster.start()
+    wait_until(lambda: finalized(cluster) == {True})
+    assert set(send(cluster[0], [("set", key, VALUE) for key in KEYS])) == {"OK"}
+    wait_until(lambda: all(field(server, "slots_to_migrate") == "0" for server in cluster))
+    return cluster
+
+
+def test_small_jobs_read_no_large_values(directory):
+    for job, read in small_jobs(loaded(Cluster(directory, 3, OPTIONS)), 500, 0.5):
+        assert read < DATA_BYTES / 5, (job, read)
+
+
+def test_exists_ttl_and_type_read_no_values_and_maxmemory_needs_no_count(directory):
+    cluster = loaded(Cluster(directory, 1, (*OPTIONS, "--maxmemory", "1gb")))
+    server = cluster[0]
+    send(server, [("json.set", "json", "$", f'"{"x" * 9000}"'), ("expireat", 7, 1 << 33)])
+    read_until_quiet(cluster, 0.5)
+    kept = info(server, "memory")["maxmemory_data"]
+    server.kill()
+    server.start().wait_ready()
+    before = read_until_quiet(cluster, 0.5)
+    assert info(server, "memory")["maxmemory_data"] == kept and int(kept) > DATA_BYTES
+    assert set(send(server, [("exists", key) for key in KEYS])) == {1}
+    assert set(send(server, [("type", key) for key in KEYS])) == {"string"}
+    assert send(server, [("ttl", 6), ("expiretime", 7), ("type", "json")]) == [-1, 1 << 33, "ReJSON-RL"]
+    assert read_bytes(server) - before < DATA_BYTES / 5
+    assert set(send(server, [("get", key) for key in KEYS])) == {VALUE}
+
+
+def test_kills_and_writes_during_the_migration_lose_nothing(directory):
+    cluster = Cluster(directory, 1, OPTIONS[:2])
+    server = give_released_data(cluster[0]).start().wait_ready()
+    values = {key: b"%d" % key + VALUE for key in KEYS}
+    assert set(send(server, [("set", *item) for item in values.items()])) == {"OK"}
+    tool("finalize", server)
+    draw, kills_midway = random.Random(1), 0
+    for _ in range(12):
+        patched, shrunk = draw.sample(KEYS, 2)
+        values[patched] += b"more"
+        values[shrunk] = b"small"
+        send(server, [("append", patched, "more"), ("set", shrunk, "small")])
+        time.sleep(draw.uniform(0, 0.05))
+        kills_midway += field(server, "slots_to_migrate") != "0"
+        server.kill()
+        server.start().wait_ready()
+    assert kills_midway >= 3
+    wait_until(lambda: field(server, "slots_to_migrate") == "0", 60)
+    assert send(server, [("get", key) for key in KEYS]) == list(values.values())
+    before = read_until_quiet(cluster, 0.5)
+    assert send(server, [("keys", "nothing*")]) == [[]]
+    assert read_bytes(server) - before < DATA_BYTES / 5
+
+
+run(globals())
