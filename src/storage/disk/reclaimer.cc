@@ -167,10 +167,10 @@ bool Reclaimer::ReclaimValues(Values& values) {
 
 // A log goes when no column needs it any more.
 void Reclaimer::FreeLogs() {
+  const Column busiest = database_.has_bodies() ? Column::kBodies : Column::kRecords;
   for (size_t i = 0; i < kColumns; ++i) {
     const auto column = static_cast<Column>(i);
-    if (policy_.is_idle || (column != Column::kRecords && column != Column::kBodies))
-      database_.TryFlush(column);
+    if (policy_.is_idle || column != busiest) database_.TryFlush(column);
   }
 }
 
