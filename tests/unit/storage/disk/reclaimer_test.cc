@@ -188,7 +188,7 @@ TEST_F(ReclaimerTest, DeletionsReachValuesThroughDeepLevels) {
   EXPECT_LT(Written(), kData * 1.3);
   DeleteEvery(2);
   Reclaim();
-  EXPECT_LT(Kept(), kData / 2 * 1.35);
+  EXPECT_LT(Kept(), 1.35 * kData / 2);
   ExpectAllValues();
 }
 
@@ -222,7 +222,7 @@ TEST_F(ReclaimerTest, WhatDiedBeforeARestartIsFreed) {
   DeleteEvery(2);
   Restart();
   Reclaim();
-  EXPECT_LT(Kept(), kData / 8 * 1.4);
+  EXPECT_LT(Kept(), 1.4 * kData / 8);
   ExpectAllValues();
 }
 
@@ -256,7 +256,7 @@ TEST_F(ReclaimerTest, WhatASnapshotHasKeptIsFreedAfterIt) {
   EXPECT_GT(Kept(), kData / 2);
   database_->ReleaseSnapshot(1);
   Reclaim();
-  EXPECT_LT(Kept(), kData / 4 * 1.1);
+  EXPECT_LT(Kept(), 1.1 * kData / 4);
 }
 
 TEST_F(ReclaimerTest, ChangesDuringAPassAreKept) {
@@ -291,7 +291,7 @@ TEST_F(ReclaimerTest, APassThatIsCutShortIsMadeUpFor) {
   on_step_ = nullptr;
   Restart();
   Reclaim();
-  EXPECT_LT(Kept(), kData / 2 * 1.35);
+  EXPECT_LT(Kept(), 1.35 * kData / 2);
   ExpectAllValues();
 }
 
