@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_set.h"
 #include "base/check.h"
 #include "primary/conclusion.h"
 #include "request/internal_commands.h"
@@ -236,11 +237,11 @@ void Concluder::OnTick(const Turn& turn) {
     }
   });
   NoteParts(left, turn);
+  const absl::flat_hash_set<UndecidedGroup> earlier(groups_left_.begin(), groups_left_.end());
   size_t swept = 0;
   for (const UndecidedGroup& group : left) {
     if (HasExtraTime(group->decision, parts_.settings, turn.time_ms)) continue;
-    const bool was_there = std::ranges::find(groups_left_, group) != groups_left_.end();
-    if (!was_there || ++swept > kSweptGroupsMax) continue;
+    if (!earlier.contains(group) || ++swept > kSweptGroupsMax) continue;
     const std::string& key = group->items.front().key;
     if (turn.view->PrimaryOf(turn.view->VnodeOfRecordKey(key)) == kSelf) {
       turn.out->conclusions.push_back({{group}});

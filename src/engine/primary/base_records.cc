@@ -5,20 +5,11 @@
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
-#include "absl/container/flat_hash_set.h"
 #include "base/check.h"
 #include "primary/conclusion.h"
 #include "store/keys.h"
 
 namespace kindred {
-
-bool BaseRecords::SharesKeyWith(const CachedRecords& others) const {
-  constexpr size_t kSearchedKeysMax = 32;
-  if (std::min(size(), others.size()) <= kSearchedKeysMax)
-    return std::ranges::find_first_of(entries_, others) != entries_.end();
-  const absl::flat_hash_set<const CachedRecord*> own(entries_.begin(), entries_.end());
-  return std::ranges::any_of(others, [&](const CachedRecord* each) { return own.contains(each); });
-}
 
 bool BaseRecords::AreFresh(uint64_t since) const {
   return std::ranges::all_of(
@@ -35,15 +26,25 @@ void BaseRecords::MarkDoubtful() {
   for (CachedRecord* entry : entries_) entry->fresh_since = 0;
 }
 
-void BaseRecords::BeginAsking(const ReplicaSet& replicas, uint32_t need, Ask* ask) {
+void BaseRecords::BeginAsking(const ReplicaSet& replicas, uint32_t need) {
   CHECK(need >= replicas.Majority());
   told_.clear();
   tallies_.clear();
   tallies_.reserve(size());
-  for (const CachedRecord* entry : entries_) {
+  for (const CachedRecord* entry : entries_)
     tallies_.emplace_back(replicas, need).Add(kSelf, entry->record);
-    ask->items.push_back({std::string(entry->key()), entry->record.Digest()});
-  }
+}
+
+void BaseRecords::FillQuestion(Ask* ask) const {
+  for (size_t i = 0; i < size(); ++i)
+    ask->items.push_back({std::string(entries_[i]->key()), tallies_[i].first_digest()});
+}
+
+bool BaseRecords::IsAsking(uint32_t need) const {
+  return std::ranges::equal(
+      tallies_, entries_, [need](const ReadTally& tally, const CachedRecord* entry) {
+        return tally.need() == need && tally.first_digest() == entry->record.Digest();
+      });
 }
 
 // Only who has granted the vnode to this node counts: another may still be the one that makes a
@@ -53,6 +54,7 @@ void BaseRecords::BeginAsking(const ReplicaSet& replicas, uint32_t need, Ask* as
 // a part of another group.
 bool BaseRecords::OnTell(Peer from, Tell&& tell) {
   if (tell.items.size() != size() || (tell.not_granted && size() > 1)) return false;
+  if (HasTold(from)) return false;
   for (Guarded& group : tell.undecided)
     told_.push_back({std::make_shared<const Guarded>(std::move(group)), from});
   for (size_t i = 0; i < tell.items.size(); ++i) {

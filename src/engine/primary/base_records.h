@@ -52,7 +52,6 @@ class BaseRecords {
   bool Differs(size_t i) const { return !merged_.empty() && merged_[i].has_value(); }
   bool AnyDiffers() const { return !merged_.empty(); }
   uint64_t FlushedOf(size_t i) const { return stripe_.flushed(DbOf(entries_[i]->key())); }
-  bool SharesKeyWith(const CachedRecords& others) const;
 
   // Goes by the own records alone.
   void ForgetOthers() { merged_.clear(); }
@@ -61,8 +60,12 @@ class BaseRecords {
   void MarkFresh(uint64_t since);  // but for those that differ
   void MarkDoubtful();
 
-  // Puts the keys into a question, to which `need` replicas are to answer, this one included.
-  void BeginAsking(const ReplicaSet& replicas, uint32_t need, Ask* ask);
+  // Begins a question, to which `need` replicas are to answer, this one included.
+  void BeginAsking(const ReplicaSet& replicas, uint32_t need);
+  void FillQuestion(Ask* ask) const;
+  // Whether BeginAsking would begin the same question now.
+  bool IsAsking(uint32_t need) const;
+  bool HasTold(Peer peer) const { return tallies_.front().Has(peer); }
   // True: that was enough, and the records are what all know together.
   bool OnTell(Peer from, Tell&& tell);
 

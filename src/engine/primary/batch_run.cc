@@ -174,7 +174,7 @@ bool BatchRun::Join(CachedRecord* entry) {
   // The drafts point into the merged records, which must not move.
   if (work_.base.AnyDiffers()) return false;
   if (!parts_.queues.IsFree(entry) || !parts_.stripe.UndecidedOf(*entry).empty()) return false;
-  parts_.queues.Take(entry);
+  parts_.queues.Take(entry, work_.number);
   work_.base.Add(entry);
   drafts_.Add(entry->key(), entry->record);
   return true;

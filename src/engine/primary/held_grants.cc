@@ -18,6 +18,8 @@ constexpr uint64_t kInUseMs = 30000;    // grants that were wanted so recently a
 constexpr uint64_t kMoments = 4;        // at which stripes renew, in half a grant's time
 // So long after this node has stood aside others may still be writing in its place.
 constexpr uint64_t kHandOverMs = 1000;
+// After a timeout, a grant lasts so many times as long as its question has waited.
+constexpr uint64_t kLengthPerWait = 4;
 
 // Two nodes that ask for a vnode at the same moment refuse each other. Each asks again so much
 // later. It differs from try to try, or two nodes with the same delay would meet for ever.
@@ -163,6 +165,7 @@ void HeldGrants::GiveUp(uint32_t vnode, const Turn& turn) {
   if (held == nullptr || held->until == 0) return;
   held->until = 0;
   held->lost_ms = turn.now_ms;
+  held->least_ms = 0;
 }
 
 // Who has lost a vnode leaves it to the other for a moment: taking it back at once would only go
@@ -205,7 +208,7 @@ uint64_t HeldGrants::LengthMs(const Held& held, uint64_t now, const Turn& turn) 
   const uint64_t held_ms = held.until == 0 || now < held.since ? 0 : MsOfTime(now - held.since);
   // Half of it has to outlast the question, a base read and the renewal.
   const uint64_t first_ms = parts_.settings.grant_first_ms + 6 * turn.view->longest_round_trip_ms();
-  return std::clamp(held_ms, std::min(first_ms, longest), longest);
+  return std::clamp(std::max(held_ms, held.least_ms), std::min(first_ms, longest), longest);
 }
 
 // A takeover moves the clocks to the end of the last grant, and the next grant of any vnode begins
@@ -239,7 +242,7 @@ void HeldGrants::Ask(const std::vector<uint32_t>& vnodes, const Turn& turn) {
   DotClock& clock = parts_.clock;
   const uint64_t round = RoundOf(index_, ++last_round_);
   due_ms_ = 0;
-  std::map<Peer, Prepare> asks;
+  Prepares asks;
   for (uint32_t vnode : vnodes) {
     Held& held = Of(vnode);
     const Grant& own = stripe_.grants().Of(vnode);
@@ -248,8 +251,9 @@ void HeldGrants::Ask(const std::vector<uint32_t>& vnodes, const Turn& turn) {
     if (held.round == 0) held.awaited = AwaitedFor(vnode, turn);
     if (held.asked_again > 0) held.awaited = {};
     held.round = round;
-    held.asked_ms = turn.now_ms;
-    held.asked_until = UntilToAsk(held, from, turn);
+    held.asked_ms = held.begun_ms = turn.now_ms;
+    held.asked = {vnode, from, UntilToAsk(held, from, turn)};
+    held.asked_epoch = turn.view->dealt_epoch();
     if (!held.replicas.IsSameAs(turn.view->ReplicasOf(vnode))) held.until = 0;
     held.replicas = turn.view->ReplicasOf(vnode);
     held.refused_by = {};
@@ -259,22 +263,50 @@ void HeldGrants::Ask(const std::vector<uint32_t>& vnodes, const Turn& turn) {
     if (IsAnothers(own, turn) && !parts_.lease_keeper.EndLeases(stripe_, vnode, kSelf, turn))
       continue;
     const Grants::Answer answer =
-        stripe_.OnPrepare(vnode, parts_.clock.actor(), from, held.asked_until);
+        stripe_.OnPrepare(vnode, parts_.clock.actor(), from, held.asked.until);
     if (!answer.granted) continue;  // another has it until the end of time: nothing lies beyond
     stripe_.grants().HeldBy(vnode, kSelf);
     if (answer.taken_over) parts_.lease_keeper.NoteChange(vnode);
     held.granted_by.emplace_back(answer.since, kSelf);
-    const auto root = RootToCompare(vnode, held, turn);
+    held.asked.root = RootToCompare(vnode, held, turn);
     for (Peer peer : held.replicas) {
       if (peer == kSelf) continue;
       if (turn.view->link_up(peer)) {
-        asks[peer].items.push_back({vnode, from, held.asked_until, root});
+        asks[{peer, round}].items.push_back(held.asked);
       } else {
         held.refused_by.push_back(peer);  // nothing is to be waited for
       }
     }
   }
-  for (auto& [peer, prepare] : asks) {
+  Send(std::move(asks), turn);
+}
+
+bool HeldGrants::AskAgain(Held& held, Prepares* asks, const Turn& turn) {
+  const ClusterView& view = *turn.view;
+  const Rules& rules = parts_.settings.rules;
+  const Grant& own = stripe_.grants().Of(held.vnode);
+  const auto is_linked = [&view](Peer peer) { return view.link_up(peer); };
+  const bool is_contested = !held.HasAnswered(kSelf) || own.holder != parts_.clock.actor() ||
+                            std::ranges::any_of(held.refused_by, is_linked);
+  if (is_contested) held.least_ms = 0;
+  if (is_contested || held.awaited.size() > 0) return false;
+  if (!Sabotaged(rules.lengthen_grants) && turn.now_ms > held.begun_ms)
+    held.least_ms = std::max(held.least_ms, kLengthPerWait * (turn.now_ms - held.begun_ms));
+  const bool is_same = held.asked.until > parts_.clock.Peek(turn.now_ms) &&
+                       held.asked_epoch == view.dealt_epoch() &&
+                       held.replicas.IsSameAs(view.ReplicasOf(held.vnode));
+  if (!is_same || Sabotaged(rules.keep_grant_tally)) return false;
+  held.asked_ms = turn.now_ms;
+  for (Peer peer : held.replicas) {
+    if (!held.HasAnswered(peer) && is_linked(peer))
+      (*asks)[{peer, held.round}].items.push_back(held.asked);
+  }
+  return true;
+}
+
+void HeldGrants::Send(Prepares asks, const Turn& turn) const {
+  for (auto& [to, prepare] : asks) {
+    const auto [peer, round] = to;
     prepare.id = round;
     prepare.actor = parts_.clock.actor();
     prepare.of_epoch = turn.view->dealt_epoch();
@@ -323,7 +355,7 @@ void HeldGrants::OnAnswered(uint32_t vnode, const Turn& turn) {
     const bool careless = Sabotaged(parts_.settings.rules.notice_broken_grant) && held.since != 0;
     if (since > held.since && !careless) held.since = since;
     if (held.same.Has(kSelf) && held.replicas.IsMajority(held.same)) held.fresh_since = held.since;
-    held.until = held.asked_until;
+    held.until = held.asked.until;
     due_ms_ = 0;
     return EndAsking(vnode, true, turn);
   }
@@ -389,6 +421,7 @@ void HeldGrants::OnTick(const Turn& turn) {
   if (turn.now_ms < due_ms_) return;
   due_ms_ = UINT64_MAX;
   std::vector<uint32_t> renewals, failed;
+  Prepares repeated;
   for (const auto& each : held_) {
     if (each == nullptr) continue;
     Held& held = *each;
@@ -403,6 +436,7 @@ void HeldGrants::OnTick(const Turn& turn) {
       // Another node has taken it meanwhile. After a further pause its lease would be renewed.
       if (IsWaitedFor(held) && IsLeasedToAnother(vnode, turn)) continue;
       const bool go_on = ++held.asked_again < kAskedAgainMax || IsWaitedFor(held);
+      if (go_on && AskAgain(held, &repeated, turn)) continue;
       (go_on ? renewals : failed).push_back(vnode);
     } else if (IsWaitedFor(held) || (held.takes_over && IsPrimary(vnode, turn))) {
       due_ms_ = 0;
@@ -416,6 +450,7 @@ void HeldGrants::OnTick(const Turn& turn) {
       }
     }  // else it is looked at again when it is wanted
   }
+  Send(std::move(repeated), turn);
   for (uint32_t vnode : failed) EndAsking(vnode, false, turn);
   if (!renewals.empty()) Ask(renewals, turn);
 }

@@ -7,12 +7,17 @@
 // grant it have the same, that is what a base of each key would have found (rule 2 in
 // primary/primary.h): the whole vnode is *fresh*, also keys that are new or not in memory.
 //
+// A question that times out is repeated to the silent replicas, and keeps its round and its
+// answers. One whose times have passed is replaced by a new round, for a longer grant.
+//
 // Part of a stripe's primary; guarded by the stripe's lock.
 #ifndef KINDRED_PRIMARY_HELD_GRANTS_H_
 #define KINDRED_PRIMARY_HELD_GRANTS_H_
 
 #include <cstdint>
+#include <map>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -72,12 +77,15 @@ class HeldGrants {
     uint64_t fresh_since = 0;  // the `since` under which all of it is fresh; 0: none
     uint64_t used_ms = 0;      // when it was last wanted for a write
     uint64_t lost_ms = 0;      // when another was seen to have it
+    uint64_t least_ms = 0;     // of its length, since answers have been slow
     bool takes_over = false;   // wanted, though nothing is written yet
 
     // While asking.
     uint64_t round = 0;   // 0: not asking
     ReplicaSet replicas;  // who are asked, or have granted it
-    uint64_t asked_until = 0;
+    Prepare::Item asked;
+    uint64_t asked_epoch = 0;
+    uint64_t begun_ms = 0;  // when the round began
     uint64_t asked_ms = 0;
     uint32_t asked_again = 0;  // for want of answers
     uint32_t refused = 0;      // times that another was seen to have it
@@ -89,6 +97,8 @@ class HeldGrants {
 
     bool HasAnswered(Peer peer) const;
   };
+
+  using Prepares = std::map<std::pair<Peer, uint64_t>, Prepare>;  // by replica and round
 
   Held* Find(uint32_t vnode) const;  // null: it has never been wanted
   Held& Of(uint32_t vnode);
@@ -104,6 +114,9 @@ class HeldGrants {
   void TakeOver(const Turn& turn);
   std::optional<uint64_t> RootToCompare(uint32_t vnode, Held& held, const Turn& turn);
   void Ask(const std::vector<uint32_t>& vnodes, const Turn& turn);
+  // False: it takes a new round.
+  bool AskAgain(Held& held, Prepares* asks, const Turn& turn);
+  void Send(Prepares asks, const Turn& turn) const;
   void OnAnswered(uint32_t vnode, const Turn& turn);
   void EndAsking(uint32_t vnode, bool granted, const Turn& turn);
 

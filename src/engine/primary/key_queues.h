@@ -108,10 +108,15 @@ class KeyQueues {
     const auto found = queues_.find(key);
     return found == queues_.end() || (found->second->holder == 0 && found->second->waiting.empty());
   }
+  // Next numbers the holders in rising order. 0: the key is free, or claimed.
+  uint64_t HolderOf(Key key) const {
+    const auto found = queues_.find(key);
+    return found == queues_.end() || IsClaimed(key) ? 0 : found->second->holder;
+  }
   // For who has other keys already.
-  void Take(Key key) {
+  void Take(Key key, uint64_t holder) {
     CHECK(IsFree(key));
-    Of(key).holder = ++last_holder_;
+    Of(key).holder = holder;
   }
   // For a write in a frame, which has no item: the key gets a queue only if another comes to wait.
   void Claim(Key key) {

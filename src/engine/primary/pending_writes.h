@@ -5,6 +5,7 @@
 #ifndef KINDRED_PRIMARY_PENDING_WRITES_H_
 #define KINDRED_PRIMARY_PENDING_WRITES_H_
 
+#include <algorithm>
 #include <deque>
 #include <optional>
 #include <vector>
@@ -35,17 +36,18 @@ class PendingWrites {
     if (free_.empty()) {
       free_.push_back(slots());
       slots_.emplace_back();
-      tags_.push_back(0);
+      labels_.emplace_back();
     }
     PendingWrite& write = slots_[free_.back()].emplace(deps, vnode, std::move(entries));
     write.slot = free_.back();
     free_.pop_back();
+    labels_[write.slot].vnode = vnode;
     return write;
   }
   void Remove(PendingWrite& write) {
     SLOW_CHECK(At(write.slot) == &write);
     write.Detach();
-    tags_[write.slot] = 0;
+    labels_[write.slot] = {};
     slots_[free_.emplace_back(write.slot)].reset();
     if (empty() && slots() > kIdleSlotsMax) *this = PendingWrites();
   }
@@ -66,12 +68,29 @@ class PendingWrites {
       if (PendingWrite* write = At(slot)) visit(*write);
     }
   }
-  // Likewise for those with a tag, without touching the memory of the others.
-  void Tag(const PendingWrite& write, uint64_t tag) { tags_[write.slot] = tag; }
+  // Likewise for some, without touching the memory of the others.
+  void Tag(const PendingWrite& write, uint64_t tag) { labels_[write.slot].tag = tag; }
   void ForTagged(uint64_t tag, const auto& visit) {
-    for (uint32_t slot = 0; slot < tags_.size(); ++slot) {
-      if (tags_[slot] == tag && slots_[slot].has_value()) visit(*slots_[slot]);
-    }
+    ForLabelled([tag](const Label& label) { return label.tag == tag; }, visit);
+  }
+  void ForVnode(uint32_t vnode, const auto& visit) {
+    ForLabelled([vnode](const Label& label) { return label.vnode == vnode; }, visit);
+  }
+  // ForDue visits it once, from the earliest time that was set.
+  void SetDue(const PendingWrite& write, uint64_t at_ms) {
+    labels_[write.slot].due_ms = std::min(labels_[write.slot].due_ms, at_ms);
+    due_ms_ = std::min(due_ms_, at_ms);
+  }
+  void ForDue(uint64_t now_ms, const auto& visit) {
+    if (now_ms < due_ms_) return;
+    due_ms_ = UINT64_MAX;
+    const auto take_due = [&](Label& label) {
+      const bool is_due = label.due_ms <= now_ms;
+      if (is_due) label.due_ms = UINT64_MAX;
+      due_ms_ = std::min(due_ms_, label.due_ms);
+      return is_due;
+    };
+    ForLabelled(take_due, visit);
   }
 
   bool empty() const { return free_.size() == slots_.size(); }
@@ -79,10 +98,22 @@ class PendingWrites {
  private:
   static constexpr uint32_t kIdleSlotsMax = 64;
 
+  struct Label {
+    uint64_t tag = 0;
+    uint64_t due_ms = UINT64_MAX;
+    uint32_t vnode = UINT32_MAX;
+  };
+
+  void ForLabelled(const auto& matches, const auto& visit) {
+    for (uint32_t slot = 0; slot < labels_.size(); ++slot) {
+      if (matches(labels_[slot]) && slots_[slot].has_value()) visit(*slots_[slot]);
+    }
+  }
   uint32_t slots() const { return static_cast<uint32_t>(slots_.size()); }
 
   std::deque<std::optional<PendingWrite>> slots_;
-  std::vector<uint64_t> tags_;  // by slot
+  std::vector<Label> labels_;     // by slot
+  uint64_t due_ms_ = UINT64_MAX;  // the earliest of them
   std::vector<uint32_t> free_;
 };
 

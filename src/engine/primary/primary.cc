@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/hash.h"
 #include "causal/collection_head.h"
 #include "command/run_command.h"
 #include "resp/errors.h"
@@ -13,8 +14,6 @@ namespace {
 
 // So soon the keys are free that were held for a coordinator that has died.
 constexpr uint64_t kLookAtHeldMs = 20;
-// A question about many keys gets more time: a replica may have to read them from its disk.
-constexpr uint64_t kAskedKeysPerMs = 20;
 
 bool ChangesLargeCollection(const Operation& operation) {
   if ((operation.job.commands->list.front().row->flags & kFlagCollection) == 0) return false;
@@ -87,7 +86,7 @@ void Primary::Run(const Job& job, uint64_t id, CachedRecords entries, const Turn
   ChooseQuorum(*operation, parts_.settings.rules, *turn.view);
   if (operation->is_local) {
     local_until_ms_ = std::max(local_until_ms_, operation->deadline_ms);
-    LookAt(turn.now_ms);  // at what may hold it up
+    looks_at_all_ = true;  // for what may hold it up
   }
   if (!commands.decision.empty()) {
     QueueShare(operation, turn);
@@ -137,10 +136,12 @@ void Primary::Drain(const Turn& turn) {
 
 void Primary::Begin(const OperationPtr& first, const Turn& turn) {
   CHECK(!first->answered);
-  auto& slot = works_[++last_work_];
+  const uint64_t number = queues_.HolderOf(first->entries.front());
+  auto& slot = works_[number];
+  CHECK(slot == nullptr);
   slot = std::make_unique<Work>(stripe_, first->entries);
   Work& work = *slot;
-  work.number = last_work_;
+  work.number = number;
   work.vnode = first->job.commands->vnode;
   work.replicas = turn.view->ReplicasOf(work.vnode);
   first->deadline_ms = std::max(first->deadline_ms, std::exchange(first->full_deadline_ms, 0));
@@ -148,8 +149,8 @@ void Primary::Begin(const OperationPtr& first, const Turn& turn) {
   work.batch.push_back(first);
   Gather(work, turn);
   if (parts_.cluster.is_replaced()) return PassOn(work, turn);
-  for (const OperationPtr& operation : work.batch) LookAt(operation->deadline_ms);
-  if (MayHoldUpLocal(work, turn)) LookAt(turn.now_ms);
+  for (const OperationPtr& operation : work.batch) LookAt(work, operation->deadline_ms);
+  if (MayHoldUpLocal(work, turn)) LookAt(work, turn.now_ms);
   Start(work, turn);
 }
 
@@ -233,6 +234,11 @@ void Primary::End(Work& work) {
   EndRound(work);
   if (work.write != nullptr) writes_.Remove(*work.write);
   queues_.Release(work.base.entries());
+  timers_.erase({work.due_ms, work.number});
+  if (work.state == State::kHeld)
+    locks_.erase({Hash64(work.batch.front()->job.commands->decision), work.number});
+  awaiting_conclusion_.erase(work.number);
+  lacking_group_.erase(work.number);
   works_.erase(work.number);
 }
 
@@ -248,18 +254,7 @@ void Primary::OnTick(const Turn& turn) {
   SLOW_CHECK(stripe_.mutex().IsHeld());
   grants_.OnTick(turn);
   fetcher_.OnTick(turn);
-  const bool looks = turn.now_ms >= look_at_ms_ || parts_.cluster.is_replaced();
-  if (looks) {
-    look_at_ms_ = UINT64_MAX;
-    writes_.ForEach([&](PendingWrite& write) {
-      if (write.work == nullptr) TickCommand(write, turn);
-    });
-  }
-  for (auto each = works_.begin(); looks && each != works_.end();) {
-    const uint64_t number = each->first;
-    Tick(*each->second, turn);  // it may end, and others with it
-    each = works_.upper_bound(number);
-  }
+  TickDue(turn);
   if (parts_.cluster.is_replaced()) PassOnWaiting(turn);
   const uint64_t over_ms = turn.now_ms - parts_.timeout_extension.MoreMs(turn.now_ms);
   for (const OperationPtr& late : queues_.TakeLate(over_ms)) {
@@ -267,6 +262,44 @@ void Primary::OnTick(const Turn& turn) {
                                 : replier_.AnswerNoQuorum(*late, Outcome::kRefused, 0, turn);
   }
   Drain(turn);
+}
+
+void Primary::LookAt(Work& work, uint64_t at_ms) {
+  if (at_ms >= work.due_ms) return;
+  timers_.erase({work.due_ms, work.number});
+  timers_.emplace(at_ms, work.number);
+  work.due_ms = at_ms;
+}
+
+void Primary::LookAt(PendingWrite& write, uint64_t at_ms) {
+  write.work != nullptr ? LookAt(*write.work, at_ms) : writes_.SetDue(write, at_ms);
+}
+
+void Primary::TickDue(const Turn& turn) {
+  const bool is_new_view =
+      std::exchange(ticked_view_, turn.view->version()) != turn.view->version();
+  if (std::exchange(looks_at_all_, false) || is_new_view || parts_.cluster.is_replaced()) {
+    writes_.ForEach([&](PendingWrite& write) { LookAt(write, turn.now_ms); });
+    for (const auto& [number, work] : works_) LookAt(*work, turn.now_ms);
+  }
+  writes_.ForDue(turn.now_ms, [&](PendingWrite& write) { TickCommand(write, turn); });
+  std::vector<uint64_t> due;
+  for (; !timers_.empty() && timers_.begin()->first <= turn.now_ms; timers_.erase(timers_.begin()))
+    works_.at(due.emplace_back(timers_.begin()->second))->due_ms = UINT64_MAX;
+  std::ranges::sort(due);
+  for (const uint64_t number : due) {
+    if (const auto work = works_.find(number); work != works_.end()) Tick(*work->second, turn);
+  }
+}
+
+std::vector<Primary::Work*> Primary::HoldersOf(const CachedRecords& entries) const {
+  std::vector<Work*> holders;
+  for (CachedRecord* entry : entries) {
+    if (const uint64_t number = queues_.HolderOf(entry)) holders.push_back(works_.at(number).get());
+  }
+  std::ranges::sort(holders, {}, &Work::number);
+  holders.erase(std::unique(holders.begin(), holders.end()), holders.end());
+  return holders;
 }
 
 void Primary::RenewDeadlines(Work& work, const Effort& effort, const Turn& turn) {
@@ -282,26 +315,26 @@ void Primary::Tick(Work& work, const Turn& turn) {
   if (const auto& run = work.batch.front()->long_run;
       run != nullptr && run->commands != nullptr && !run->is_done) {
     RenewDeadlines(work, {}, turn);
-    LookAt(turn.now_ms + kLookAtHeldMs);
+    LookAt(work, turn.now_ms + kLookAtHeldMs);
   }
   const uint64_t number = work.number;
   if (work.state == State::kWrite) Evaluate(work, turn);
   if (works_.contains(number) && work.state == State::kUnguarded) EvaluateUnguarded(work, turn);
   if (!works_.contains(number)) return;
-  if (work.state == State::kWrite && !work.write->is_sent()) return LookAt(turn.now_ms);
+  if (work.state == State::kWrite && !work.write->is_sent()) return LookAt(work, turn.now_ms);
   const bool writes =
       (work.state == State::kWrite && !work.confirming) || work.state == State::kUnguarded;
   // Cut off from the other sites, it would keep local writes waiting until their own deadlines.
   const bool holds_up =
       work.state == State::kUnguarded ? HoldsUpLocal(work, turn) : MayHoldUpLocal(work, turn);
-  if (holds_up) LookAt(turn.now_ms);
+  if (holds_up) LookAt(work, turn.now_ms);
   const bool gives_up = holds_up && !work.replicas.IsMajority(turn.view->AliveOf(work.replicas));
   const uint64_t over_ms =
       gives_up ? UINT64_MAX : turn.now_ms - parts_.timeout_extension.MoreMs(turn.now_ms);
   const bool is_kept = work.state == State::kWrite && work.write->kept();
   for (const OperationPtr& operation : work.batch) {
     if (operation->answered) continue;
-    LookAt(operation->deadline_ms);
+    LookAt(work, operation->deadline_ms);
     if (operation->deadline_ms > over_ms) continue;
     replier_.AnswerNoQuorum(*operation, writes ? Outcome::kUnknown : Outcome::kRefused, work.got(),
                             turn);
@@ -316,27 +349,17 @@ void Primary::Tick(Work& work, const Turn& turn) {
   const Operation& first = *work.batch.front();
   const bool holds_on = work.state == State::kHeld && first.deadline_ms > over_ms &&
                         turn.view->link_up(first.job.sender);
-  if (holds_on) return LookAt(turn.now_ms + kLookAtHeldMs);
+  if (holds_on) return LookAt(work, turn.now_ms + kLookAtHeldMs);
   if (work.answered()) {
     GiveUpWrite(work, true);
     return End(work);
   }
-  const bool asks = work.state == State::kBase || work.state == State::kCheck;
   if (work.state == State::kAwaitsReplicas) {
-    LookAt(turn.now_ms);
+    LookAt(work, turn.now_ms);
     if (!turn.view->paused()) Start(work, turn);
     return;
   }
-  const uint64_t ask_at_ms = work.round_ms + AskAgainMs(work.asked_again, *turn.view) +
-                             work.base.size() * (work.asked_again + 1) / kAskedKeysPerMs;
-  if (asks) LookAt(ask_at_ms);
-  // With patience: an answer may hold large records, which each question brings once more.
-  if (!asks || over_ms < ask_at_ms) return;
-  ++work.asked_again;
-  EndRound(work);
-  if (first.is_local) return StartLocal(work, turn);
-  if (!grants_.Has(work.vnode, turn)) return NeedGrant(work, turn);  // without it no word counts
-  work.state == State::kBase ? NeedBase(work, turn) : AskOthers(work, State::kCheck, turn);
+  if (work.state == State::kBase || work.state == State::kCheck) TickQuestion(work, over_ms, turn);
 }
 
 // What only waits, or is kept until its decision is known, may take longer than anybody pauses.
@@ -373,7 +396,7 @@ void Primary::OnLinkUp() {
   grants_.OnLinkUp();
   fetcher_.OnLinkUp();
   for (auto& [number, work] : works_) work->round_ms = 0;
-  look_at_ms_ = 0;
+  looks_at_all_ = true;
 }
 
 void Primary::OnGranted(uint32_t vnode, uint64_t actor, const Turn& turn) {
@@ -396,7 +419,7 @@ void Primary::BeginRound(Work& work, State state, const Turn& turn) {
   CHECK(is_new);
   if (state == State::kWrite || state == State::kUnguarded) TimeSent(work, turn);
   if (state == State::kBase || state == State::kCheck) {
-    LookAt(turn.now_ms + AskAgainMs(work.asked_again, *turn.view));
+    LookAt(work, turn.now_ms + AskAgainMs(work.asked_again, *turn.view));
   }
 }
 

@@ -64,6 +64,7 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
+#include "absl/container/btree_set.h"
 #include "absl/container/flat_hash_map.h"
 #include "base/duration_histogram.h"
 #include "primary/group_fetcher.h"
@@ -198,7 +199,12 @@ class Primary final : private HeldGrants::Owner {
   void Tick(Work& work, const Turn& turn);
   // For its operations, and those that wait for their keys.
   void RenewDeadlines(Work& work, const Effort& effort, const Turn& turn);
-  void LookAt(uint64_t at_ms) { look_at_ms_ = std::min(look_at_ms_, at_ms); }
+  // A tick looks only at what is due.
+  void LookAt(Work& work, uint64_t at_ms);
+  void LookAt(PendingWrite& write, uint64_t at_ms);
+  void TickDue(const Turn& turn);
+  // The works that have some of these keys, by number.
+  std::vector<Work*> HoldersOf(const CachedRecords& entries) const;
 
   // --- batches (primary_batch.cc)
   void Gather(Work& work, const Turn& turn);
@@ -245,6 +251,9 @@ class Primary final : private HeldGrants::Owner {
   void NeedBase(Work& work, const Turn& turn);
   void DoubtBase(Work& work);
   void AskOthers(Work& work, State state, const Turn& turn);
+  void AskSilent(const Work& work, const Turn& turn);
+  bool MayKeepRound(const Work& work, const Turn& turn) const;
+  void TickQuestion(Work& work, uint64_t over_ms, const Turn& turn);
   bool AwaitsConclusion(Work& work, const Turn& turn);
   void ConcludeTold(const std::vector<Guarded>& told, Peer from, const Turn& turn);
   void OnConcluded(const Work& work);
@@ -286,11 +295,17 @@ class Primary final : private HeldGrants::Owner {
   std::vector<std::weak_ptr<const Operation>> conclusions_;  // that wait or run
   // Keys of which a guarded write has come to an unknown end, until a later one is decided.
   std::set<std::string, std::less<>> unknown_;
-  uint64_t last_work_ = 0, last_round_ = 0;
+  uint64_t last_round_ = 0;
   // By number: the order of what is done with many can be seen from outside.
   absl::btree_map<uint64_t, std::unique_ptr<Work>> works_;
   absl::flat_hash_map<uint64_t, Work*> rounds_;
-  uint64_t look_at_ms_ = 0;      // before that no tick has anything to do with a work
+  // Numbers of works, so that no step has to search them all.
+  absl::btree_set<std::pair<uint64_t, uint64_t>> timers_;  // behind their due_ms
+  absl::btree_set<std::pair<uint64_t, uint64_t>> locks_;   // kHeld, behind a hash of the decision
+  absl::btree_set<uint64_t> awaiting_conclusion_;
+  absl::btree_set<uint64_t> lacking_group_;
+  bool looks_at_all_ = false;    // the next tick does
+  uint64_t ticked_view_ = 0;     // the version of the last tick's view
   uint64_t local_until_ms_ = 0;  // the latest deadline of a local write
   StageTimes stage_times_;
 };

@@ -8,6 +8,12 @@
 #include "primary/primary.h"
 
 namespace kindred {
+namespace {
+
+// A question about many keys gets more time: a replica may have to read them from its disk.
+constexpr uint64_t kAskedKeysPerMs = 20;
+
+}  // namespace
 
 bool Primary::IsFresh(const BaseRecords& base, uint32_t vnode) const {
   const uint64_t since = grants_.SinceOf(vnode);
@@ -43,16 +49,53 @@ void Primary::AskOthers(Work& work, State state, const Turn& turn) {
   const uint32_t need = confirms && work.asked_again == 0
                             ? std::max(work.replicas.Majority(), work.replicas.Count(reachable))
                             : work.replicas.Majority();
+  work.asked_since = grants_.SinceOf(work.vnode);
+  work.base.BeginAsking(work.replicas, need);
+  AskSilent(work, turn);
+}
+
+void Primary::AskSilent(const Work& work, const Turn& turn) {
   Ask ask;
   ask.id = work.round;
   if (!work.batch.front()->is_local) ask.primary = parts_.clock.actor();
   ask.of_epoch = work.replicas.epoch();
-  work.base.BeginAsking(work.replicas, need, &ask);
-  for (Peer peer : reachable) {
-    const bool votes = work.replicas.Votes(peer);
-    if (peer != kSelf && votes)
+  work.base.FillQuestion(&ask);
+  for (Peer peer : turn.view->ReachableOf(work.replicas)) {
+    if (peer != kSelf && work.replicas.Votes(peer) && !work.base.HasTold(peer))
       turn.out->sends.push_back({peer, parts_.stripes.LaneOf(index_), ask});
   }
+}
+
+// Only if the question is still the same: an answer must never be credited to a newer one.
+bool Primary::MayKeepRound(const Work& work, const Turn& turn) const {
+  if (work.round == 0 || Sabotaged(parts_.settings.rules.keep_base_tally) ||
+      !work.base.IsAsking(work.replicas.Majority()))
+    return false;
+  const ReplicaSet& replicas = turn.view->ReplicasOf(work.vnode);
+  if (work.batch.front()->is_local) {
+    return work.replicas.epoch() == replicas.epoch() &&
+           work.replicas.IsMajority(turn.view->AliveOf(work.replicas));
+  }
+  const bool is_needed = work.state == State::kCheck || !IsFresh(work.base, work.vnode);
+  return is_needed && work.replicas.IsSameAs(replicas) && grants_.Has(work.vnode, turn) &&
+         grants_.SinceOf(work.vnode) == work.asked_since;
+}
+
+// With patience: an answer may hold large records, which each question brings once more.
+void Primary::TickQuestion(Work& work, uint64_t over_ms, const Turn& turn) {
+  const uint64_t ask_at_ms = work.round_ms + AskAgainMs(work.asked_again, *turn.view) +
+                             work.base.size() * (work.asked_again + 1) / kAskedKeysPerMs;
+  LookAt(work, ask_at_ms);
+  if (over_ms < ask_at_ms) return;
+  ++work.asked_again;
+  if (MayKeepRound(work, turn)) {
+    work.round_ms = turn.now_ms;
+    return AskSilent(work, turn);
+  }
+  EndRound(work);
+  if (work.batch.front()->is_local) return StartLocal(work, turn);
+  if (!grants_.Has(work.vnode, turn)) return NeedGrant(work, turn);  // without it no word counts
+  work.state == State::kBase ? NeedBase(work, turn) : AskOthers(work, State::kCheck, turn);
 }
 
 void Primary::OnTell(Peer from, Tell tell, const Turn& turn) {
@@ -99,11 +142,13 @@ bool Primary::AwaitsConclusion(Work& work, const Turn& turn) {
   if (work.lacks_group) {
     // It is as if the answers had been lost.
     work.state = State::kBase;
+    lacking_group_.insert(work.number);
     work.round_ms = turn.now_ms;
-    LookAt(turn.now_ms);
+    LookAt(work, turn.now_ms);
     return true;
   }
   work.state = State::kAwaitsConclusion;
+  awaiting_conclusion_.insert(work.number);
   work.awaited_decisions.clear();
   for (const UndecidedGroup& group : groups) work.awaited_decisions.push_back(group->decision);
   turn.out->conclusions.push_back({std::move(groups)});
@@ -125,12 +170,10 @@ void Primary::OnGroupTell(GroupTell tell, const Turn& turn) {
   SLOW_CHECK(stripe_.mutex().IsHeld());
   if (UndecidedGroup group = fetcher_.OnTell(std::move(tell), turn))
     turn.out->conclusions.push_back({{std::move(group)}});
-  std::vector<uint64_t> lacking;
-  for (const auto& [number, work] : works_) {
-    if (work->state == State::kBase && work->lacks_group) lacking.push_back(number);
-  }
-  for (uint64_t number : lacking) {
-    if (const auto work = works_.find(number); work != works_.end()) NeedGrant(*work->second, turn);
+  for (const uint64_t number : std::exchange(lacking_group_, {})) {
+    const auto work = works_.find(number);
+    if (work != works_.end() && work->second->state == State::kBase && work->second->lacks_group)
+      NeedGrant(*work->second, turn);
   }
   Drain(turn);
 }
@@ -157,10 +200,7 @@ bool Primary::IsConcluding(const std::vector<UndecidedGroup>& groups) const {
     const auto other = each.lock();
     return other != nullptr && !other->answered && HasGroups(other->concludes, groups);
   };
-  const auto waits = [](const auto& each) {
-    return each.second->state == State::kAwaitsConclusion;
-  };
-  return std::ranges::any_of(conclusions_, has_them) && std::ranges::none_of(works_, waits);
+  return awaiting_conclusion_.empty() && std::ranges::any_of(conclusions_, has_them);
 }
 
 // What waits for a conclusion goes back to the front of its queues, and the conclusion before it.
@@ -173,15 +213,12 @@ void Primary::Conclude(const OperationPtr& operation, const Turn& turn) {
   conclusions_.push_back(operation);
   const bool is_large = std::ranges::any_of(operation->concludes,
                                             [](const auto& group) { return IsLargeGroup(*group); });
-  std::vector<Work*> waiting;
-  for (auto& [number, work] : works_) {
+  for (Work* work : HoldersOf(operation->entries)) {
     const Operation& first = *work->batch.front();
     const bool seeks_base = (work->state == State::kGrant || work->state == State::kBase) &&
                             first.is_guarded && first.concludes.empty();
-    const bool waits = work->state == State::kAwaitsConclusion || (is_large && seeks_base);
-    if (waits && work->base.SharesKeyWith(operation->entries)) waiting.push_back(work.get());
+    if (work->state == State::kAwaitsConclusion || (is_large && seeks_base)) Requeue(*work);
   }
-  for (Work* work : waiting) Requeue(*work);
   queues_.AddFirst(operation);
   Drain(turn);
 }

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/excused.h"
+#include "base/hash.h"
 #include "primary/batch_run.h"
 #include "primary/long_work.h"
 #include "primary/primary.h"
@@ -88,7 +89,7 @@ void Primary::Compute(Work& work, bool validated, const Turn& turn) {
     // The next base may leave out the replica that differs, and the result would never fit.
     if (work.base.AnyDiffers()) return RewriteFirst(work, turn);
     EndRound(work);
-    LookAt(turn.now_ms);
+    LookAt(work, turn.now_ms);
     return StartWorker(parts_, stripe_, work, turn);
   }
 
@@ -184,7 +185,8 @@ void Primary::EndUnchanged(Work& work, bool validated, bool has_retry, const Tur
   EndRound(work);
   CHECK(work.answered());
   work.state = State::kHeld;
-  LookAt(turn.now_ms);
+  locks_.emplace(Hash64(first.job.commands->decision), work.number);
+  LookAt(work, turn.now_ms);
 }
 
 void Primary::OnFound(uint64_t number, const CachedRecords& entries, const Turn& turn) {

@@ -129,7 +129,7 @@ bool Primary::TryWrite(const Request& request, const Origin& origin, CachedRecor
   write.sent_us = turn.steady_us;
   write.Send(message, patches, replicas, write.slot, turn);
   stage_times_.queue.AddSpan(turn.steady_us, turn.steady_us);
-  LookAt(MayHoldUpLocal(turn) ? turn.now_ms : request.deadline_ms);
+  LookAt(write, MayHoldUpLocal(turn) ? turn.now_ms : request.deadline_ms);
   return true;
 }
 
@@ -139,10 +139,10 @@ void Primary::EvaluateCommand(PendingWrite& write, const Turn& turn) {
     case GuardedWrite::Outcome::kKept:
       TimeReplicated(write.sent_us, turn);
       replier_.AnswerIfReady(write.command, write.tally(), write.sequence(), turn);
-      if (!write.command.answered) LookAt(turn.now_ms);
+      if (!write.command.answered) LookAt(write, turn.now_ms);
       return AwaitVerdict(write, turn);
     case GuardedWrite::Outcome::kOpen:
-      if (write.tally().OwnWouldDo()) LookAt(turn.now_ms);  // it waits for a lease to end
+      if (write.tally().OwnWouldDo()) LookAt(write, turn.now_ms);  // it waits for a lease to end
       return;
     case GuardedWrite::Outcome::kNobodyTook:
       replier_.Return(write.command, {}, Abandon(write, /*taken=*/false), turn);
@@ -153,7 +153,8 @@ void Primary::EvaluateCommand(PendingWrite& write, const Turn& turn) {
     case GuardedWrite::Outcome::kDecided:
       TimeReplicated(write.sent_us, turn);
       replier_.AnswerIfReady(write.command, write.tally(), write.sequence(), turn);
-      if (!write.command.answered && !write.tally().AllAnswered()) return LookAt(turn.now_ms);
+      if (!write.command.answered && !write.tally().AllAnswered())
+        return LookAt(write, turn.now_ms);
       break;
   }
   EndCommand(write, turn);
@@ -161,7 +162,7 @@ void Primary::EvaluateCommand(PendingWrite& write, const Turn& turn) {
 
 void Primary::TickCommand(PendingWrite& write, const Turn& turn) {
   CHECK(write.work == nullptr);
-  if (!write.is_sent()) return LookAt(turn.now_ms);
+  if (!write.is_sent()) return LookAt(write, turn.now_ms);
   const uint32_t slot = write.slot;
   EvaluateCommand(write, turn);
   if (writes_.At(slot) == nullptr) return;
@@ -172,7 +173,7 @@ void Primary::TickCommand(PendingWrite& write, const Turn& turn) {
   const bool gives_up = (holds_up && !replicas.IsMajority(turn.view->AliveOf(replicas))) ||
                         (write.kept() && !replicas.IsMajority(turn.view->ReachableOf(replicas)));
   if (!gives_up && !replier_.IsLate(write.command, turn))
-    return LookAt(holds_up ? turn.now_ms : write.command.deadline_ms);
+    return LookAt(write, holds_up ? turn.now_ms : write.command.deadline_ms);
   if (write.kept() && !gives_up) {
     if (!write.command.answered)
       replier_.AnswerNoQuorum(write.command, Outcome::kUnknown, write.tally().total(), turn);

@@ -95,7 +95,7 @@ bool Primary::TryPrepare(const Job& part, const Share& share, uint64_t request,
   named.message.decision = part.commands->decision;
   write.Send(named.message, named.patches, replicas, write.slot, turn);
   stage_times_.queue.AddSpan(turn.steady_us, turn.steady_us);
-  LookAt(MayHoldUpLocal(turn) ? turn.now_ms : part.deadline_ms);
+  LookAt(write, MayHoldUpLocal(turn) ? turn.now_ms : part.deadline_ms);
   return true;
 }
 
@@ -118,9 +118,8 @@ void Primary::QueueShare(const OperationPtr& share, const Turn& turn) {
 CachedRecords Primary::Unlock(const Operation& share) {
   const Commands& commands = *share.job.commands;
   CachedRecords others = share.entries;
-  std::vector<Work*> empty;
-  for (const auto& [number, work] : works_) {
-    if (work->vnode != commands.vnode || !IsLockOf(*work, commands.decision)) continue;
+  for (Work* work : HoldersOf(share.entries)) {
+    if (!IsLockOf(*work, commands.decision)) continue;
     CachedRecords still_locked;
     for (CachedRecord* entry : work->base.entries()) {
       if (const auto wanted = std::ranges::find(others, entry); wanted != others.end()) {
@@ -130,10 +129,9 @@ CachedRecords Primary::Unlock(const Operation& share) {
         still_locked.push_back(entry);
       }
     }
-    if (still_locked.empty()) empty.push_back(work.get());
     work->base.Reset(std::move(still_locked));
+    if (work->base.entries().empty()) End(*work);
   }
-  for (Work* work : empty) End(*work);
   return others;
 }
 
@@ -154,13 +152,11 @@ bool Primary::GivesWay(const Commands& share, const CachedRecords& entries,
   };
   bool meets = std::ranges::any_of(
       entries, [&](CachedRecord* entry) { return queues_.AnyWaits(entry, is_of_rival); });
-  for (const auto& [number, work] : works_) {
-    meets = meets || (work->vnode == share.vnode && work->base.SharesKeyWith(entries) &&
-                      is_of_rival(*work->batch.front()));
-  }
-  writes_.ForEach([&](const PendingWrite& write) {
-    if (meets || write.vnode() != share.vnode || write.work != nullptr || !write.is_kept_aside())
-      return;
+  for (const Work* work : HoldersOf(entries)) meets = meets || is_of_rival(*work->batch.front());
+  if (meets || std::ranges::none_of(entries, [](const auto* entry) { return entry->is_claimed; }))
+    return meets;
+  writes_.ForVnode(share.vnode, [&](const PendingWrite& write) {
+    if (meets || write.work != nullptr || !write.is_kept_aside()) return;
     meets = std::ranges::find_first_of(entries, write.entries()) != entries.end() &&
             is_rival(write.message().decision);
   });
@@ -180,7 +176,7 @@ void Primary::AwaitVerdict(PendingWrite& share, const Turn& turn) {
     share.doubt_ms = turn.DeadlineMs(parts_.settings.doubt_ms);
     turn.out->doubts.push_back({decision});
   }
-  LookAt(share.doubt_ms);
+  LookAt(share, share.doubt_ms);
 }
 
 void Primary::ListPrepared(std::set<std::string>* decisions) {
@@ -194,12 +190,15 @@ bool Primary::OnVerdict(const Verdict& verdict, size_t* keys_left, const Turn& t
   SLOW_CHECK(stripe_.mutex().IsHeld());
   if (idle()) return true;
   std::vector<Work*> locks;
-  for (const auto& [number, work] : works_) {
-    if (IsLockOf(*work, verdict.decision)) locks.push_back(work.get());
+  const uint64_t tag = Hash64(verdict.decision);
+  for (auto each = locks_.lower_bound({tag, 0}); each != locks_.end() && each->first == tag;
+       ++each) {
+    Work& work = *works_.at(each->second);
+    if (IsLockOf(work, verdict.decision)) locks.push_back(&work);
   }
   for (Work* work : locks) End(*work);
   bool is_whole = true;
-  writes_.ForTagged(Hash64(verdict.decision), [&](PendingWrite& share) {
+  writes_.ForTagged(tag, [&](PendingWrite& share) {
     if (!share.kept() || share.message().decision != verdict.decision) return;
     is_whole = *keys_left > 0;
     if (!is_whole) return;
@@ -233,8 +232,9 @@ void Primary::OnInDoubt(const std::string& decision, const Turn& turn) {
     for (CachedRecord* entry : share.entries()) refuse(queues_.TakeWaiting(entry, is_command));
   });
   std::vector<Work*> waiting;
-  for (const auto& [number, work] : works_) {
-    if (work->state == State::kAwaitsConclusion && HasLiveMajority(work->vnode, *turn.view) &&
+  for (const uint64_t number : awaiting_conclusion_) {
+    const auto& work = works_.at(number);
+    if (HasLiveMajority(work->vnode, *turn.view) &&
         std::ranges::count(work->awaited_decisions, decision) > 0)
       waiting.push_back(work.get());
   }

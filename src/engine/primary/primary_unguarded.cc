@@ -88,7 +88,7 @@ void Primary::EvaluateUnguarded(Work& work, const Turn& turn) {
     return Start(work, turn);
   }
   work.unguarded->Evaluate(turn);
-  if (!work.answered()) return LookAt(turn.now_ms);
+  if (!work.answered()) return LookAt(work, turn.now_ms);
   TimeReplicated(work.sent_us, turn);
   End(work);
 }

@@ -38,7 +38,8 @@ using OperationQueues = KeyQueues<Operation, &Operation::entries>;
 struct PrimaryWork {
   PrimaryWork(const Stripe& stripe, CachedRecords entries);
 
-  uint64_t number = 0;
+  uint64_t number = 0;           // as the holder of its keys
+  uint64_t due_ms = UINT64_MAX;  // when a tick looks at it
   uint32_t vnode = 0;
   ReplicaSet replicas;  // of a local write: those of this site
   BaseRecords base;
@@ -47,6 +48,7 @@ struct PrimaryWork {
   WorkState state = WorkState::kGrant;
   uint64_t round = 0;  // what answers have to name; 0: none is out
   uint64_t round_ms = 0;
+  uint64_t asked_since = 0;  // of the grant under which the round began
   uint64_t sent_us = 0;      // when its write went out, by Turn::steady_us; 0: that is not timed
   uint32_t asked_again = 0;  // times; after the first a majority has to do
   uint32_t tries = 0;        // that nobody took

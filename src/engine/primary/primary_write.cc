@@ -74,7 +74,7 @@ void Primary::Evaluate(Work& work, const Turn& turn) {
   switch (work.write->Evaluate(turn)) {
     case GuardedWrite::Outcome::kOpen:
       // Enough have taken it: it waits for a lease to end, or for the disk.
-      if (work.write->tally().OwnWouldDo()) LookAt(turn.now_ms);
+      if (work.write->tally().OwnWouldDo()) LookAt(work, turn.now_ms);
       return;
     case GuardedWrite::Outcome::kKept:
       TimeReplicated(work.sent_us, turn);
@@ -102,7 +102,7 @@ void Primary::Evaluate(Work& work, const Turn& turn) {
   if (!work.batch.front()->concludes.empty()) OnConcluded(work);
   AnswerWritten(work, turn);
   // More replicas may have been asked for than there are to be had.
-  if (!work.answered() && !work.write->tally().AllAnswered()) return LookAt(turn.now_ms);
+  if (!work.answered() && !work.write->tally().AllAnswered()) return LookAt(work, turn.now_ms);
   EndWithoutQuorum(work, Outcome::kUnknown, turn);
 }
 
@@ -145,7 +145,7 @@ void Primary::RunAgain(Work& work, const Turn& turn) {
 
 void Primary::AwaitReplicas(Work& work, const Turn& turn) {
   work.state = State::kAwaitsReplicas;
-  LookAt(turn.now_ms);
+  LookAt(work, turn.now_ms);
 }
 
 PendingWrite* Primary::WriteAt(const SentFrame& frame, size_t index) {
@@ -210,17 +210,16 @@ bool Primary::Yield(uint32_t vnode, const Turn& turn) {
   SLOW_CHECK(stripe_.mutex().IsHeld());
   grants_.GiveUp(vnode, turn);
   bool is_open = false;
-  writes_.ForEach([&](const PendingWrite& write) {
-    is_open = is_open ||
-              (write.vnode() == vnode && IsCurrent(write) && !write.decided() && !write.kept());
+  writes_.ForVnode(vnode, [&](const PendingWrite& write) {
+    is_open = is_open || (IsCurrent(write) && !write.decided() && !write.kept());
   });
   return !is_open;
 }
 
 void Primary::Withdraw(uint32_t vnode) {
   SLOW_CHECK(stripe_.mutex().IsHeld());
-  writes_.ForEach([vnode](PendingWrite& write) {
-    if (write.vnode() == vnode && IsCurrent(write)) write.Withdraw();
+  writes_.ForVnode(vnode, [](PendingWrite& write) {
+    if (IsCurrent(write)) write.Withdraw();
   });
 }
 

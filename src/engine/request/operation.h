@@ -77,8 +77,8 @@ using OperationPtr = std::shared_ptr<Operation>;
 // That run together, one after the other.
 using Operations = absl::InlinedVector<OperationPtr, 1>;
 
-// How long a question waits for answers before it is asked again, which makes late answers to it
-// worthless: longer each time, or peers that are slower than that would never be heard.
+// How long a question waits for answers before it is asked again: longer each time, as its peers
+// may only be slow.
 inline uint64_t AskAgainMs(uint32_t times, const ClusterView& view) {
   return (uint64_t{100} << std::min(times, 3u)) + 2 * view.longest_round_trip_ms();
 }

@@ -185,6 +185,14 @@ struct Rules {
   Rule await_build = true;     // an index answers when it is built
   Rule index_first = true;     // a new replica counts when its indexes are built
 
+  // Wide commands (tests/sim/wide_commands_test.cc).
+  Rule keep_grant_tally = true;  // a question that is asked again keeps its round,
+  Rule keep_base_tally = true;   // so late answers count
+  Rule lengthen_grants = true;   // after a timeout
+  Rule shares_need_room = true;  // a full primary refuses a share that adds data
+  Rule fetch_outlines = true;    // a transaction fetches no value that it does not need,
+  Rule fetch_values = true;      // and each that one of its commands needs
+
   // Headers (tests/sim/headers_test.cc).
   Rule renew_headers = true;  // a header changes in the batch that changes its body
   Rule delete_bodies = true;  // and a body goes with its header

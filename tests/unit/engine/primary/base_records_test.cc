@@ -21,7 +21,8 @@ class BaseRecordsTest : public testing::Test {
     entry_.record = StringRecord("own", 10);
     const Peer all[] = {kSelf, 1, 2};
     Ask ask;
-    base_.BeginAsking(ReplicaSet(1, PeerList(all)), 2, &ask);
+    base_.BeginAsking(ReplicaSet(1, PeerList(all)), 2);
+    base_.FillQuestion(&ask);
     ASSERT_EQ(ask.items.at(0).digest, entry_.record.Digest());
   }
   static Tell Has(Record record, bool has_granted = true) {
