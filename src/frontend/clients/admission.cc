@@ -30,7 +30,7 @@ void Admission::Serve(absl::FunctionRef<bool(uint64_t connection)> run) {
   for (Queue& queue : queues_) {
     bool goes_on = true;
     // By index, as `run` may add waiters.
-    for (size_t i = 0; goes_on && i < queue.waiters.size() && queue.in_flight < limit();) {
+    for (size_t i = 0; goes_on && i < queue.waiters.size() && !IsFull(queue);) {
       if (!HasRoom(queue, queue.waiters[i].key)) {
         ++i;
         continue;
@@ -44,11 +44,10 @@ void Admission::Serve(absl::FunctionRef<bool(uint64_t connection)> run) {
   }
 }
 
-// However large it is, one command does not keep all others out.
 void Admission::Begin(uint64_t request, Ticket ticket, uint64_t now_ms) {
   if (ticket.weight == 0) return;
-  ticket.weight = std::min(ticket.weight, std::max(limit() / 16, kLimitMin / 4));
   Queue& queue = QueueOf(ticket);
+  ++queue.requests;
   queue.in_flight += ticket.weight;
   queue.of_key[ticket.key] += ticket.weight;
   turn_left_ -= std::min(turn_left_, ticket.weight);
@@ -66,14 +65,16 @@ void Admission::End(uint64_t request, uint64_t now_ms) {
   if (ended.empty()) return;
   const auto& [ticket, begun_ms] = ended.mapped();
   const auto weight = static_cast<double>(ticket.weight);
+  const bool is_wide = ticket.is_wide();
+  double& its_limit = is_wide ? wide_limit_ : limit_;
   if (now_ms - begun_ms > TargetMs()) {
-    limit_ = std::max<double>(limit_ - weight / 2, kLimitMin);
+    its_limit = std::max<double>(its_limit - weight / 2, is_wide ? kWideLimitMin : kLimitMin);
   } else if (!IsOpen(QueueOf(ticket))) {
-    limit_ = std::min<double>(limit_ + weight / 4, kLimitMax);
+    its_limit = std::min<double>(its_limit + weight / 4, is_wide ? kWideLimitMax : kLimitMax);
   }
   ++waits_.count;
   waits_.sum_ms += now_ms - begun_ms;
-  if (ticket.writes) NoteWrite(now_ms - begun_ms, now_ms);
+  if (ticket.writes && !is_wide) NoteWrite(now_ms - begun_ms, now_ms);
   Release(ticket);
 }
 
@@ -83,6 +84,7 @@ void Admission::Abandon(uint64_t request) {
 
 void Admission::Release(const Ticket& ticket) {
   Queue& queue = QueueOf(ticket);
+  --queue.requests;
   queue.in_flight -= ticket.weight;
   queue.of_key[ticket.key] -= ticket.weight;
 }

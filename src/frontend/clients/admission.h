@@ -8,10 +8,15 @@
 // do in FQ-CoDel (RFC 8290). A key gets only as much as is still free (the dynamic threshold of
 // Choudhury and Hahne, 1998), so a hot or stuck key leaves half of it to the others.
 //
+// A command counts in full, by its keys, vnodes and bytes. *Wide* ones have a third queue with its
+// own limit, so small ones pass them. One always fits, and beside it one on another key: a single
+// long command does not keep all others out.
+//
 // Owned by its loop.
 #ifndef KINDRED_CLIENTS_ADMISSION_H_
 #define KINDRED_CLIENTS_ADMISSION_H_
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -30,19 +35,31 @@ class Admission {
   static constexpr size_t kLimitFirst = 256;
   static constexpr size_t kLimitMax = 4096;
   static constexpr size_t kTurnWeight = 32;  // that a connection may start in one turn
+  // A command that weighs more than a turn is wide.
+  static constexpr size_t kWideLimitMin = 1024;
+  static constexpr size_t kWideLimitMax = 16'384;
 
   struct Ticket {
     size_t weight = 1;  // 0: it needs no room
     uint8_t key = 0;    // a hash of its first key
     bool is_pipelined = false;
     bool writes = false;
+
+    bool is_wide() const { return weight > kTurnWeight; }
   };
-  static size_t WeightOf(size_t arguments, size_t bytes) {
-    return 1 + arguments / 16 + bytes / 4096;
+  struct Size {
+    size_t arguments = 0;
+    size_t bytes = 0;
+    size_t keys = 0;
+    size_t vnodes = 0;  // each costs about as much as a small command
+  };
+  static size_t WeightOf(const Size& size) {
+    return std::max<size_t>(size.vnodes, 1) + size.keys / 4 + size.arguments / 16 +
+           size.bytes / 4096;
   }
 
   // Admit would say yes to anything.
-  bool IsOpen() const { return IsOpen(queues_[0]) && IsOpen(queues_[1]); }
+  bool IsOpen() const { return IsOpen(queues_[0]) && IsOpen(queues_[1]) && IsOpen(queues_[kWide]); }
   // No ticket is out, and no connection waits.
   bool IsIdle() const;
   // False: the connection has to wait for its turn, and then ask again.
@@ -74,7 +91,8 @@ class Admission {
     uint8_t key = 0;
   };
   struct Queue {
-    size_t in_flight = 0;
+    size_t requests = 0;
+    size_t in_flight = 0;  // their weight
     std::array<size_t, 256> of_key{};
     std::deque<Waiter> waiters;
   };
@@ -83,21 +101,33 @@ class Admission {
     uint64_t begun_ms = 0;
   };
 
-  Queue& QueueOf(const Ticket& ticket) { return queues_[ticket.is_pipelined ? 1 : 0]; }
+  static constexpr size_t kWide = 2;  // behind the queues of single commands and pipelines
+
+  Queue& QueueOf(const Ticket& ticket) {
+    return queues_[ticket.is_wide() ? kWide : ticket.is_pipelined ? 1 : 0];
+  }
+  size_t LimitOf(const Queue& queue) const {
+    return static_cast<size_t>(&queue == &queues_[kWide] ? wide_limit_ : limit_);
+  }
   bool IsOpen(const Queue& queue) const {
-    return queue.waiters.empty() && 2 * queue.in_flight < limit();
+    return queue.waiters.empty() && 2 * queue.in_flight < LimitOf(queue);
+  }
+  bool IsFull(const Queue& queue) const {
+    return queue.in_flight >= LimitOf(queue) && queue.requests > 1;
   }
   bool HasRoom(const Queue& queue, uint8_t key) const {
-    return queue.in_flight + queue.of_key[key] < limit();
+    return queue.of_key[key] == 0 ? !IsFull(queue)
+                                  : queue.in_flight + queue.of_key[key] < LimitOf(queue);
   }
   void Release(const Ticket& ticket);
   void NoteWrite(uint64_t took_ms, uint64_t now_ms);
   uint64_t TargetMs() const;
 
-  std::array<Queue, 2> queues_;
+  std::array<Queue, 3> queues_;
   absl::flat_hash_map<uint64_t, Running> running_;
   Waits waits_;
   double limit_ = kLimitFirst;
+  double wide_limit_ = kWideLimitMin;
   uint64_t served_ = 0;  // the connection whose turn it is
   size_t turn_left_ = 0;
   uint64_t round_trip_ms_ = 0;

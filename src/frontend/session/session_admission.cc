@@ -19,6 +19,19 @@ bool LacksMajority(const ClusterView& view, std::string_view key) {
   return !replicas.IsMajority(view.AliveOf(replicas));
 }
 
+// An upper bound, which is exact if the keys of a vnode stand together.
+size_t CountVnodes(Args args, KeyRange keys, const Topology& topology) {
+  if (keys.count < 2) return keys.count;
+  size_t count = 0;
+  uint32_t last = UINT32_MAX;
+  for (size_t i = 0; i < keys.count && count < topology.vnode_count(); ++i) {
+    const uint32_t vnode = topology.VnodeOf(topology.SlotOf(args[keys.At(i)]));
+    if (vnode != last) ++count;
+    last = vnode;
+  }
+  return count;
+}
+
 }  // namespace
 
 // An operator's commands need no room. Nor do those that can only wait for their timeout.
@@ -31,7 +44,8 @@ Admission::Ticket Session::TicketOf(const CommandRow& row, Args args) {
   if (is_free || (keys.count > 0 && LacksMajority(node_.view(), key))) return {.weight = 0};
   size_t bytes = 0;
   for (std::string_view arg : args) bytes += arg.size();
-  return {.weight = Admission::WeightOf(args.size(), bytes),
+  const size_t vnodes = CountVnodes(args, keys, node_.view().topology());
+  return {.weight = Admission::WeightOf({args.size(), bytes, keys.count, vnodes}),
           .key = static_cast<uint8_t>(Hash64(key)),
           .is_pipelined =
               !pipeline_.empty() || pipeline_bytes_ > parser_.consumed() + kShortPipelineBytes,
