@@ -134,6 +134,8 @@ enum CommandFlag : uint32_t {
   kFlagCollection = 1u << 20,    // of a type other than plain strings; likewise
   // Clients pass work to others by it, so it waits for their earlier writes; likewise.
   kFlagHandsOver = 1u << 21,
+  // It needs no more of a key than its existence, type and expiry; likewise.
+  kFlagNoValue = 1u << 22,
 };
 
 // Redis's ACL categories. A row names those that its flags do not imply (AclCategoriesOf).

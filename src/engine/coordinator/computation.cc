@@ -42,6 +42,7 @@ Computation::Computation(const CoordinatorParts& parts, std::span<const Job> job
     run.script.queries = each.needs->queries.get();
     run.call = parts.calls.Make(0, &run.lookups, turn);
     run.call.topology = &view_->topology();
+    run.call.is_full = run.call.is_full || each.needs->is_full;
     run.call.script = &run.script;
     run.call.events = parts.events.ListenTo(&run.events);
   }

@@ -30,12 +30,6 @@ bool IsReadOfOneKey(const Commands& commands) {
   return kind == RowKind::kRead || kind == RowKind::kRecordRead;
 }
 
-bool AddsData(const Commands& commands) {
-  return std::ranges::any_of(commands.list, [](const Commands::Command& command) {
-    return (command.row->flags & kFlagDenyOom) != 0;
-  });
-}
-
 // The parts of an MSET have no order, so a key that stands twice keeps only its last value.
 std::vector<std::string_view> LastPairsOf(Args args) {
   absl::flat_hash_map<std::string_view, size_t> places;
@@ -67,7 +61,7 @@ std::optional<JobResult> LeasedRecordsOf(const Commands& commands, const Coordin
     const CachedRecord* const entry = parts.own_copy.FindLeased(stripe, key, vnode, turn);
     if (entry == nullptr) return {};
     result.after = std::max(result.after, entry->sequence);
-    RecordRow().read_record(entry->record, {}, {}, reply);
+    RecordRow().read_record(entry->record, each.args.args(), {}, reply);
   }
   return result;
 }
@@ -183,7 +177,7 @@ void Coordinator::SplitIfRefused(Job* job) {
     const FailureReason reason = result.failure.reason;
     const bool is_only_as_one =
         whole.commands->MayWrite()
-            ? reason == FailureReason::kDiskFull && !AddsData(*whole.commands)
+            ? reason == FailureReason::kDiskFull && !whole.commands->AddsData()
             : reason == FailureReason::kDiskFailed || reason == FailureReason::kTopologyChanging;
     const bool splits = is_only_as_one || reason == FailureReason::kGaveWay ||
                         !RunsAsOne(request, KeysOf(*request.row, request.args), *turn.view);
@@ -330,7 +324,7 @@ void Coordinator::Relay(Job job, uint64_t to, const Turn& turn) {
 }
 
 bool Coordinator::WaitsForRoom(const Job& job, const Turn& turn) {
-  if (!AddsData(*job.commands) && !job.commands->HasScripts()) return false;
+  if (!job.commands->AddsData() && !job.commands->HasScripts()) return false;
   if (RoomNow(parts_.eviction, parts_.stripes) == Eviction::Room::kNone) {
     return room_wait_.Waits(parts_.eviction, parts_.stripes, /*is_alone=*/false, turn.now_ms);
   }
@@ -339,7 +333,7 @@ bool Coordinator::WaitsForRoom(const Job& job, const Turn& turn) {
 }
 
 void Coordinator::RunForward(Job job, const Turn& turn) {
-  if (room_wait_.has_refused() && AddsData(*job.commands)) {
+  if (room_wait_.has_refused() && job.commands->AddsData()) {
     return job.then(JobResult::Rejected(kOutOfMemory), turn);
   }
   parts_.router.RunForPeer(std::move(job), turn);

@@ -1,5 +1,6 @@
 #include "coordinator/group_job.h"
 
+#include "request/internal_commands.h"
 #include "request/locate.h"
 #include "request/part.h"
 #include "store/keys.h"
@@ -29,6 +30,18 @@ bool RunsAlone(const Job& job) {
 bool Overwrites(const Commands::Command& command) {
   const CommandRow& row = *command.row;
   return row.blind != nullptr && row.group == "string" && row.blind(command.args.args());
+}
+
+bool NeedsValue(const Commands::Command& command, size_t i) {
+  const CommandRow& row = *command.row;
+  const Args args = command.args.args();
+  if (&row == &RecordRow()) return args.size() == 2;
+  if (row.name.starts_with('_')) return true;
+  return (row.flags & kFlagNoValue) == 0 && (KeyUseOf(row, args, i) & kKeyOverwrite) == 0;
+}
+
+bool NeedsRoom(const Job& job) {
+  return job.commands->AddsData() || (job.commands->HasScripts() && !job.needs->is_full);
 }
 
 bool MayRunTogether(const Job& first, const Job& next) {

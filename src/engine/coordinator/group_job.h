@@ -29,6 +29,7 @@ struct ScriptNeeds {
   bool stays_locked = false;  // a LockedRun has found their keys changed behind a worker
   std::shared_ptr<ScriptQueries> queries;  // null: they have asked none
   bool gives_way = false;                  // see Request
+  bool is_full = false;                    // the primary of a key that they write is at maxmemory
   RunChoices choices;
 
   void AddKeys(std::span<const ScriptWants::Key> more);
@@ -46,6 +47,10 @@ bool IsLarge(const Job& job);
 bool RunsAlone(const Job& job);
 // Its effect and its reply do not depend on what its keys hold.
 bool Overwrites(const Commands::Command& command);
+// They may depend on more of its i-th key than the outline (request/internal_commands.h).
+bool NeedsValue(const Commands::Command& command, size_t i);
+// It is refused, or its scripts have to know, if a primary is at maxmemory.
+bool NeedsRoom(const Job& job);
 
 inline Job WithNeeds(Job job, std::shared_ptr<ScriptNeeds> needs) {
   job.needs = std::move(needs);

@@ -24,6 +24,8 @@ constexpr uint32_t kDiscoverAfterRuns = 5;
 constexpr size_t kDiscoverAboveKeys = 1000;
 // In a cluster a script that has found more keys runs on a worker, and writes them in parts.
 constexpr size_t kFoundKeysOnLoopMax = 2000;
+// A transaction of more commands is computed by a worker of its coordinator.
+constexpr size_t kCommandsOnLoopMax = 16'384;
 
 // Found keys that are sent to a primary, with each script of a transaction.
 constexpr size_t kSentKeysMax = 100'000;
@@ -67,11 +69,13 @@ std::shared_ptr<const Commands> WithCalls(
 
 GroupRun::GroupRun(const CoordinatorParts& parts, Job job) : parts_(parts), job_(std::move(job)) {
   needs_->choices.seed = parts.ids.Next() ^ parts.clock.actor();
+  needs_->is_long = job_.commands->list.size() > kCommandsOnLoopMax;
 }
 
 void GroupRun::Run(const Turn& turn) {
   const bool may_have_primary =
-      !needs_->is_slow && needs_->queries == nullptr &&
+      job_.commands->list.size() <= kCommandsOnLoopMax && !needs_->is_slow &&
+      needs_->queries == nullptr &&
       needs_->keys.size() * job_.commands->list.size() <= kSentKeysMax &&
       std::ranges::none_of(job_.commands->list, &Commands::Command::protocol) && HasOneVnode(turn);
   if (!may_have_primary) return RunHere(turn);

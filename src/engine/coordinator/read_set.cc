@@ -3,12 +3,16 @@
 #include <algorithm>
 #include <utility>
 
+#include "request/internal_commands.h"
 #include "store/keys.h"
 
 namespace kindred {
 
 ReadSet::ReadSet(std::span<const Job> jobs, const Topology& topology)
-    : keys_(jobs, topology), records_(keys_.size()), states_(keys_.size()) {}
+    : keys_(jobs, topology),
+      records_(keys_.size()),
+      states_(keys_.size()),
+      are_outlines_(keys_.size()) {}
 
 void ReadSet::Rebuild(std::span<const Job> jobs, const Topology& topology) {
   ReadSet before = std::exchange(*this, ReadSet(jobs, topology));
@@ -18,6 +22,7 @@ void ReadSet::Rebuild(std::span<const Job> jobs, const Topology& topology) {
     if (!place.has_value() || IsPageKey(keys_[key])) continue;
     records_[key] = std::move(before.records_[*place]);
     states_[key] = before.states_[*place];
+    are_outlines_[key] = before.are_outlines_[*place];
   }
 }
 
@@ -25,6 +30,7 @@ void ReadSet::Add(const ScriptWants::Key& key, const Topology& topology) {
   keys_.Add(key, topology);
   records_.resize(size());
   states_.resize(size());
+  are_outlines_.resize(size());
 }
 
 // A script may read any key.
@@ -47,9 +53,46 @@ void ReadSet::MarkBlindKeys(std::span<const Job> jobs, const Rules& rules) {
   }
 }
 
+void ReadSet::MarkOutlines(std::span<const Job> jobs, const Rules& rules) {
+  const auto has_scripts = [](const Job& job) { return job.commands->HasScripts(); };
+  if (Sabotaged(rules.fetch_outlines) || std::ranges::any_of(jobs, has_scripts)) return;
+  for (size_t key = 0; key < size(); ++key) are_outlines_[key] = !IsPageKey(keys_[key]);
+  if (Sabotaged(rules.fetch_values)) return;
+  for (const Job& job : jobs) {
+    for (const Commands::Command& command : job.commands->list) {
+      for (size_t i = 0; i < command.keys.size(); ++i) {
+        if (!NeedsValue(command, i)) continue;
+        const size_t key = command.keys[i];
+        are_outlines_[&job == &jobs.front() ? key : keys_.Find(job.commands->keys[key]).value()] =
+            false;
+      }
+    }
+  }
+}
+
+std::vector<bool> ReadSet::KeysOf(std::span<const Job> jobs,
+                                  absl::FunctionRef<bool(const Job&)> holds,
+                                  const Topology& topology) {
+  const bool are_all = std::ranges::all_of(jobs, holds);
+  std::vector<bool> marks(size(), are_all);
+  for (const Job& job : jobs) {
+    if (are_all || !holds(job)) continue;
+    const GroupKeys its({&job, 1}, topology);
+    for (const std::string& key : its.record_keys()) {
+      if (const std::optional<size_t> place = keys_.Find(key)) marks[*place] = true;
+    }
+  }
+  return marks;
+}
+
+bool ReadSet::Matches(size_t key, const Record& record) const {
+  const auto& read = records_[key].versions;
+  return is_outline(key) ? OutlineOf(record).versions == read : record.versions == read;
+}
+
 void ReadSet::Set(size_t key, Record record, bool is_current) {
   if (is_blind(key)) return;
-  records_[key] = std::move(record);
+  records_[key] = is_outline(key) ? OutlineOf(std::move(record)) : std::move(record);
   states_[key] = State::kRead;
   read_last_ = is_current ? std::optional(key) : std::nullopt;
 }

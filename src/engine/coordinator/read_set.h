@@ -1,7 +1,8 @@
 // The keys of a transaction, and the records that it computes from. They outlive an attempt, so the
 // next one reads only what has changed.
 //
-// A key is *blind* if all commands on it overwrite it. It is neither read nor checked.
+// A key is *blind* if all commands on it overwrite it. It is neither read nor checked. If none
+// needs its value, only its outline is read (request/internal_commands.h).
 //
 // A plain value of one loop.
 #ifndef KINDRED_COORDINATOR_READ_SET_H_
@@ -25,6 +26,10 @@ class ReadSet {
   // As unread, unless it is here already.
   void Add(const ScriptWants::Key& key, const Topology& topology);
   void MarkBlindKeys(std::span<const Job> jobs, const Rules& rules);
+  void MarkOutlines(std::span<const Job> jobs, const Rules& rules);
+  // By key: whether it belongs to a job of which `holds` is true.
+  std::vector<bool> KeysOf(std::span<const Job> jobs, absl::FunctionRef<bool(const Job&)> holds,
+                           const Topology& topology);
 
   // A blind key stays so. `is_current`: a majority has had it since all other records were set.
   void Set(size_t key, Record record, bool is_current = false);
@@ -35,6 +40,9 @@ class ReadSet {
   const std::vector<Record>& records() const { return records_; }
   bool is_unread(size_t key) const { return states_[key] == State::kUnread; }
   bool is_blind(size_t key) const { return states_[key] == State::kBlind; }
+  bool is_outline(size_t key) const { return are_outlines_[key]; }
+  // Whether a record has the versions that were read. Markers do not count.
+  bool Matches(size_t key, const Record& record) const;
   // If all others are found unchanged later, the records are those of the moment when it was read.
   bool is_read_last(size_t key) const { return read_last_ == key; }
   std::vector<size_t> Where(absl::FunctionRef<bool(size_t key)> holds) const;
@@ -45,6 +53,7 @@ class ReadSet {
   GroupKeys keys_;
   std::vector<Record> records_;
   std::vector<State> states_;
+  std::vector<bool> are_outlines_;
   std::optional<size_t> read_last_;
 };
 

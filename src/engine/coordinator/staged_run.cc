@@ -273,8 +273,11 @@ bool StagedRun::TriesAgain(const JobResult& result, uint32_t tries, const Turn& 
 std::shared_ptr<const Commands> StagedRun::ChangeOfAnchor(const Change& change,
                                                           const Turn& turn) const {
   const std::string bytes = BytesOf(change);
-  const std::string_view args[] = {ChangeRow().name, anchor_, bytes};
-  return LocateCommand(turn.topology(), {&ChangeRow(), args, page_db_});
+  const bool needs_room = change.what == Change::What::kPut && command_->AddsData() &&
+                          turn.view->peer_version() >= kOutlinesVersion;
+  const CommandRow& row = needs_room ? AddRow() : ChangeRow();
+  const std::string_view args[] = {row.name, anchor_, bytes};
+  return LocateCommand(turn.topology(), {&row, args, page_db_});
 }
 
 // Each step has a request timeout of its own.

@@ -11,6 +11,8 @@
 #include "channels/writer_tag.h"
 #include "coordinator/keyspace.h"
 #include "loop/waits.h"
+#include "request/internal_commands.h"
+#include "resp/errors.h"
 #include "routing/own_copy.h"
 #include "state/event_feed.h"
 
@@ -82,6 +84,7 @@ void TransactionRun::Start(const Turn& turn) {
   // The events `new` and `expired` depend on what a key held.
   if ((parts_.channels.wanted_events() & (EventBit('n') | EventBit('x'))) == 0)
     reads_.MarkBlindKeys(jobs_, parts_.settings.rules);
+  reads_.MarkOutlines(jobs_, parts_.settings.rules);
   // A wide segment may queue for one key, such as that of a list.
   const auto is_contended = [&](const std::string& key) {
     return parts_.contended.Has(key, turn.now_ms);
@@ -111,12 +114,10 @@ void TransactionRun::Ask(Part::Step step, std::vector<size_t> keys, Next next, c
     plan.bytes_max = kOptionalTransactionBytesMax;
   if (step == Part::Step::kPrepare) {
     plan.when_durable = decision_.is_open();
+    plan.describe = [this](size_t key, Share::Key* share) { Describe(key, share); };
+  } else if (turn.view->peer_version() >= kOutlinesVersion) {
     plan.describe = [this](size_t key, Share::Key* share) {
-      share->change = computation_->changes()[key];
-      const bool is_checked = !Sabotaged(parts_.settings.rules.keep_unchanged) ||
-                              share->change.what == Change::What::kNone;
-      if (is_checked && !reads_.is_blind(key))
-        share->seen = WatchedState::Of(reads_.records()[key], computed_ms_);
+      share->wants_outline = reads_.is_outline(key);
     };
   }
   auto hear = [self = shared_from_this(), step, next, bytes_max = plan.bytes_max](
@@ -124,6 +125,8 @@ void TransactionRun::Ask(Part::Step step, std::vector<size_t> keys, Next next, c
     self->after_ = std::max(self->after_, votes.after);
     if (votes.bytes > bytes_max) return self->Fail(GaveWay(), then);
     if (votes.failure.has_value()) {
+      if (IsErrorReply(votes.failure->reply, kOutOfMemory))
+        return self->OnFull(votes.failed_keys, then);
       const bool was_final = step == Part::Step::kPrepare && !self->decision_.is_open();
       return was_final ? self->Fail(*votes.failure, then)
                        : self->OnFailure(*votes.failure, votes.failed_keys, then);
@@ -134,6 +137,24 @@ void TransactionRun::Ask(Part::Step step, std::vector<size_t> keys, Next next, c
   std::make_shared<PartSender>(parts_.router, parts_.settings.rules, terms_, std::move(plan),
                                std::move(hear))
       ->Start(turn);
+}
+
+void TransactionRun::Describe(size_t key, Share::Key* share) const {
+  const Change& change = share->change = computation_->changes()[key];
+  const bool is_checked =
+      !Sabotaged(parts_.settings.rules.keep_unchanged) || change.what == Change::What::kNone;
+  if (is_checked && !reads_.is_blind(key))
+    share->seen = WatchedState::Of(reads_.records()[key], computed_ms_);
+  // A page changes with its root, which tells whose it is.
+  share->needs_room = attempt_.needs_room[key] && !IsPageKey(share->key) &&
+                      (change.what == Change::What::kPut || !change.bytes.empty());
+}
+
+bool TransactionRun::HasAnyKey(const Job& job, std::span<const size_t> keys,
+                               const Turn& turn) const {
+  GroupKeys its({&job, 1}, turn.topology());
+  return std::ranges::any_of(keys,
+                             [&](size_t key) { return its.Find(reads_.keys()[key]).has_value(); });
 }
 
 bool TransactionRun::is_large() const {
@@ -331,7 +352,7 @@ void TransactionRun::OnValidated(Votes&& votes, const Turn& turn) {
   CHECK(phase_ == Phase::kValidating);
   std::vector<size_t> changed;
   for (auto& [key, record] : votes.records) {
-    if (record.versions == reads_.records()[key].versions) continue;  // markers do not count
+    if (reads_.Matches(key, record)) continue;
     changed.push_back(key);
     reads_.Set(key, std::move(record), votes.records.size() == 1);
   }
@@ -354,6 +375,10 @@ void TransactionRun::Prepare(const Turn& turn) {
   if (!decision_.is_open() && (!is_one_share || std::ranges::any_of(jobs_, pops)))
     decision_.Open(ExtraTimeMs(effort(), turn), turn);
   if (!is_one_share) terms_.writer = parts_.events.TagParts(writer_);
+  const bool checks_room = turn.view->peer_version() >= kOutlinesVersion &&
+                           !Sabotaged(parts_.settings.rules.shares_need_room);
+  attempt_.needs_room = reads_.KeysOf(
+      jobs_, [=](const Job& job) { return checks_room && NeedsRoom(job); }, turn.topology());
   std::vector<size_t> keys;
   for (size_t key = 0; key < reads_.size(); ++key) {
     const bool is_written = computation_->changes()[key].what != Change::What::kNone;
@@ -490,17 +515,26 @@ void TransactionRun::OnFailure(const JobResult& result, std::span<const size_t> 
                                const Turn& turn) {
   const bool is_unknown = result.outcome == Outcome::kUnknown;
   if (is_unknown && parts_.router.timeouts().HasTime(terms_, turn)) return Restart(turn);
-  const auto has_key = [&](const Job& job) {
-    GroupKeys its({&job, 1}, turn.topology());
-    return std::ranges::any_of(
-        keys, [&](size_t key) { return its.Find(reads_.keys()[key]).has_value(); });
-  };
+  const auto has_key = [&](const Job& job) { return HasAnyKey(job, keys, turn); };
   const bool lacks_quorum =
       result.failure.lacks_quorum() && result.failure.reason != FailureReason::kInDoubt;
   Dismiss(has_key, is_unknown || lacks_quorum ? NoQuorumFor(terms_, turn) : result.AsRefusal(),
           turn);
   // The router gives a client's jobs more time if their replicas respond, and only then.
   terms_.deadline_ms = std::max(terms_.deadline_ms, turn.now_ms);
+  Restart(turn);
+}
+
+// Scripts run again as on a full node, where it depends on their flags and on what they call.
+void TransactionRun::OnFull(std::span<const size_t> keys, const Turn& turn) {
+  for (const Job& job : jobs_) {
+    if (HasAnyKey(job, keys, turn)) job.needs->is_full = true;
+  }
+  const auto is_refused = [](const Job& job) {
+    return job.needs->is_full && job.commands->AddsData();
+  };
+  Dismiss(is_refused, JobResult::Rejected(kOutOfMemory), turn);
+  ExtendDeadline(&terms_.deadline_ms, turn);
   Restart(turn);
 }
 

@@ -57,6 +57,8 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
   void Enter(Phase phase, std::initializer_list<Phase> from);
   // `next` follows only if all shares have voted yes.
   void Ask(Part::Step step, std::vector<size_t> keys, Next next, const Turn& turn);
+  void Describe(size_t key, Share::Key* share) const;  // to be prepared
+  bool HasAnyKey(const Job& job, std::span<const size_t> keys, const Turn& turn) const;
   bool is_large() const;
   Effort effort() const;
   bool IsLeased(size_t key, const Turn& turn) const;
@@ -88,6 +90,7 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
   // --- abort
   void OnConflict(std::span<const size_t> keys, const Turn& turn);
   void OnFailure(const JobResult& result, std::span<const size_t> keys, const Turn& turn);
+  void OnFull(std::span<const size_t> keys, const Turn& turn);
   // Aborts and ends the jobs that leave. False: none does.
   bool Dismiss(absl::FunctionRef<bool(const Job&)> leaves, const JobResult& refusal,
                const Turn& turn);
@@ -119,6 +122,7 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
     std::vector<size_t> leased;  // keys that are only read, and have no share
     std::vector<SiteBarrier::Group> prepared;
     size_t prepared_keys = 0;
+    std::vector<bool> needs_room;  // by key, if it gets data
   } attempt_;
 };
 

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "replica/stored_entries.h"
 #include "request/internal_commands.h"
+#include "request/part.h"
 #include "resp/reply_writer.h"
 #include "store/keys.h"
 
@@ -42,6 +43,16 @@ bool Commands::ReadRecords() const {
 bool Commands::MayWrite() const {
   return std::ranges::any_of(
       list, [](const Command& command) { return (command.row->flags & kFlagWrite) != 0; });
+}
+
+bool Commands::AddsData() const {
+  if (part != nullptr) {
+    return std::ranges::any_of(part->shares, [](const Share& share) {
+      return std::ranges::any_of(share.keys, &Share::Key::needs_room);
+    });
+  }
+  return std::ranges::any_of(
+      list, [](const Command& command) { return (command.row->flags & kFlagDenyOom) != 0; });
 }
 
 size_t Commands::ArgumentBytes() const {

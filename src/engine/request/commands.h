@@ -89,6 +89,8 @@ struct Commands {
   // They look at a key's stored record, and would not see what a batch has done before them.
   bool ReadRecords() const;
   bool MayWrite() const;
+  // They are refused at maxmemory.
+  bool AddsData() const;
   size_t ArgumentBytes() const;
   // Whatever the keys hold, the same comes of it.
   bool IsBlind() const;

@@ -24,10 +24,10 @@
 namespace kindred {
 namespace {
 
-void TellRecord(const Record& record, Args, const Call&, ReplyWriter& reply) {
+void TellRecord(const Record& record, Args args, const Call&, ReplyWriter& reply) {
   std::string bytes;
   ByteWriter out(&bytes);
-  record.Encode(out);
+  args.size() > 2 ? OutlineOf(record).Encode(out) : record.Encode(out);
   reply.Bulk(bytes);
 }
 
@@ -123,7 +123,7 @@ void Reap(std::span<Draft* const> keys, Args args, const Call& call, ReplyWriter
 
 constexpr CommandRow kRows[] = {
     {.name = "_record",
-     .arity = 2,
+     .arity = -2,
      .flags = kFlagReadonly,
      .keys = kFirstKey,
      .key_use = kKeyReadOnly | kKeyAccess,
@@ -173,7 +173,7 @@ constexpr CommandRow kRows[] = {
      .kind = RowKind::kWrite,
      .write = ExpireNothing},
     {.name = "_queue",
-     .arity = 2,
+     .arity = -2,
      .flags = kFlagReadonly,
      .keys = kFirstKey,
      .key_use = kKeyReadOnly | kKeyAccess,
@@ -186,6 +186,13 @@ constexpr CommandRow kRows[] = {
      .key_use = kKeyRemove | kKeyDelete,
      .kind = RowKind::kWrite,
      .run = Reap},
+    {.name = "_add",
+     .arity = 3,
+     .flags = kFlagWrite | kFlagDenyOom,
+     .keys = kFirstKey,
+     .key_use = kKeyOverwrite | kKeyUpdate,
+     .kind = RowKind::kWrite,
+     .write = DoChange},
 };
 
 }  // namespace
@@ -199,6 +206,18 @@ const CommandRow& RosterRow() { return kRows[5]; }
 const CommandRow& ExpireRow() { return kRows[6]; }
 const CommandRow& QueueRow() { return kRows[7]; }
 const CommandRow& ReapRow() { return kRows[8]; }
+const CommandRow& AddRow() { return kRows[9]; }
+
+Record OutlineOf(Record record) {
+  if (NeedsMerge(record)) return record;
+  for (Version& version : record.versions) {
+    std::string head;
+    ByteWriter out(&head);
+    if (IsCollection(version.kind)) CollectionHead::Of(version).Encode(out);
+    version.payload = std::move(head);
+  }
+  return record;
+}
 
 void RunExpire(Args args, Draft& draft, const Call& call, ReplyWriter& reply) {
   if (ParseInt64(args[2]).value_or(INT64_MAX) > static_cast<int64_t>(call.now_ms)) {

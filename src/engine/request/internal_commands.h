@@ -1,8 +1,9 @@
 // Commands that only nodes give each other: no client finds them.
 //
-//   _record key          the record of the key, as a bulk string of its bytes
-//   _queue key           the same, in a part that waits for other transactions (state/decisions.h)
+//   _record key [outline]  the record of the key, or its OutlineOf, as a bulk string of its bytes
+//   _queue key [outline]   the same, in a part that waits for others (state/decisions.h)
 //   _change key change   the bytes of a Change (value/change.h): does just that
+//   _add key change      the same, but refused at maxmemory
 //   _evict key which     deletes the key, which may be "any" or has to be "volatile": :1 or :0
 //   _expire key ms       deletes the key if its value has expired, and tells `expired`: :1. :0 if
 //                        there is nothing to delete, or siblings live; :-1 if it is not `ms` yet
@@ -34,12 +35,17 @@
 
 namespace kindred {
 
+// The version of the peer protocol that has `_add` and outlines.
+inline constexpr uint8_t kOutlinesVersion = 31;
+inline constexpr std::string_view kOutlineWord = "outline";
+
 std::span<const CommandRow> InternalCommands();
 const CommandRow& RecordRow();
 const CommandRow& QueueRow();
 
 const CommandRow& ReapRow();
 const CommandRow& ChangeRow();
+const CommandRow& AddRow();
 const CommandRow& EvictRow();
 const CommandRow& ExpireRow();
 const CommandRow& DecideRow();
@@ -50,6 +56,10 @@ void RunExpire(Args args, Draft& draft, const Call& call, ReplyWriter& reply);
 
 // All commands on keys that a node may be asked to run by another.
 const CommandTable& NodeCommands();
+
+// The record without its values, unless they have to be merged to tell whether the key exists.
+// Collections keep their heads. It must never be stored.
+Record OutlineOf(Record record);
 
 // The record of a reply to _record. False if it is none, but an error.
 bool RecordOfReply(std::string_view reply, Record* record);

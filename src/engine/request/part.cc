@@ -15,6 +15,7 @@ namespace kindred {
 namespace {
 
 constexpr std::array<std::string_view, 4> kStepNames = {"read", "lock", "try-lock", "prepare"};
+constexpr uint8_t kHasSeen = 1, kNeedsRoom = 2, kWantsOutline = 4;
 
 bool DecodeShare(ByteReader& in, Share* share) {
   const uint64_t count = in.Varint();
@@ -26,7 +27,10 @@ bool DecodeShare(ByteReader& in, Share* share) {
     Share::Key& key = share->keys.emplace_back();
     key.key = name;
     if (!Change::Decode(in, &key.change)) return false;
-    if (in.U8() == 0) continue;
+    const uint8_t flags = in.U8();
+    key.needs_room = (flags & kNeedsRoom) != 0;
+    key.wants_outline = (flags & kWantsOutline) != 0;
+    if ((flags & kHasSeen) == 0) continue;
     WatchedState& seen = key.seen.emplace();
     if (!Context::Decode(in, &seen.seen)) return false;
     seen.written = in.Varint();
@@ -46,7 +50,8 @@ std::vector<std::string> Part::Encode() const {
     for (const Share::Key& key : share.keys) {
       out.Bytes(key.key);
       key.change.Encode(out);
-      out.U8(key.seen.has_value() ? 1 : 0);
+      out.U8((key.seen.has_value() ? kHasSeen : 0) | (key.needs_room ? kNeedsRoom : 0) |
+             (key.wants_outline ? kWantsOutline : 0));
       if (!key.seen.has_value()) continue;
       key.seen->seen.Encode(out);
       out.Varint(key.seen->written);
@@ -127,17 +132,21 @@ std::shared_ptr<const Commands> LocateShare(const Topology& topology, const Shar
       ByteWriter out(&bytes);
       change.Encode(out);
       args = {row.name, key.key, bytes};
-      commands.push_back({&row, Args(args).first(static_cast<size_t>(row.arity)), key.db});
+      commands.push_back({&row, args, key.db});
     };
     if (step != Part::Step::kPrepare) {
-      add(step == Part::Step::kLock ? QueueRow() : RecordRow(), {});
+      const CommandRow& row = step == Part::Step::kLock ? QueueRow() : RecordRow();
+      auto& args = words.emplace_back().second;
+      args = {row.name, key.key, kOutlineWord};
+      commands.push_back({&row, Args(args).first(each.wants_outline ? 3 : 2), key.db});
       continue;
     }
     if (each.seen.has_value()) watches.push_back({key.key, key.db, *each.seen});
     // It was made and deleted again, which has to fail a WATCH.
     if (each.change.what == Change::What::kDelete && each.seen.has_value() && !each.seen->existed)
       add(ChangeRow(), Change::Put({Kind::kString, kNever, {}}));
-    if (each.change.what != Change::What::kNone) add(ChangeRow(), each.change);
+    if (each.change.what != Change::What::kNone)
+      add(each.needs_room ? AddRow() : ChangeRow(), each.change);
   }
   const bool multi = step != Part::Step::kRead || share.keys.size() > 1;
   return LocateCommands(topology, commands, watches, multi, 2, decision);

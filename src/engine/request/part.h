@@ -5,7 +5,8 @@
 // votes.
 //
 //   share := count:varint key*
-//   key   := record_key:bytes change has_seen:u8 [context written:varint existed:u8]
+//   key   := record_key:bytes change flags:u8 [context written:varint existed:u8]
+//   flags := bit 0: the context follows; bit 1: needs_room; bit 2: wants_outline
 //   vote  := what:u8 group_time:varint count:varint record*
 #ifndef KINDRED_REQUEST_PART_H_
 #define KINDRED_REQUEST_PART_H_
@@ -38,6 +39,9 @@ struct Share {
     // To be prepared only if it is still so. Nothing: the write is blind.
     std::optional<WatchedState> seen = {};
     Change change = {};
+    // Both only from kOutlinesVersion on.
+    bool needs_room = false;     // a primary at maxmemory refuses the change
+    bool wants_outline = false;  // it is read without its value
   };
 
   OfKeys<Key> keys;

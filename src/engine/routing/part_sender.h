@@ -49,7 +49,7 @@ class PartSender : public std::enable_shared_from_this<PartSender> {
     std::vector<size_t> keys = {};             // which of them
     // With kPrepare it may be empty if there is one share, which is then written for good.
     std::string decision = {};
-    std::function<void(size_t key, Share::Key*)> describe = {};  // for kPrepare
+    std::function<void(size_t key, Share::Key*)> describe = {};  // kPrepare needs it
     bool when_durable = false;                                   // see RouteOptions
     KeyReader* reader = nullptr;      // if set, it reads each key in place of the primaries
     std::optional<Effort> each = {};  // if set, each job has the time for it from when it is sent

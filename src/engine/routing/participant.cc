@@ -9,6 +9,7 @@
 #include "loop/key_prefetcher.h"
 #include "loop/record_loader.h"
 #include "primary/primaries.h"
+#include "request/internal_commands.h"
 #include "request/locate.h"
 #include "routing/own_copy.h"
 
@@ -84,7 +85,7 @@ bool Participant::TryRead(Ballot& ballot, const Located& share, const Turn& turn
     const CachedRecord* const entry =
         deps_.own_copy.FindLeased(deps_.stripes[share.stripe], each.key, share.vnode, turn);
     if (entry == nullptr) return false;
-    vote.records.push_back(entry->record);
+    vote.records.push_back(each.wants_outline ? OutlineOf(entry->record) : entry->record);
     ballot.after = std::max(ballot.after, entry->sequence);
   }
   Cast(ballot, share.index, std::move(vote), turn);
