@@ -36,6 +36,8 @@ class SharedBytes {
 
   // For fewer than kSharedMin that are about to be copied several times.
   void Share();
+  // The bytes, to be changed. Few, or those that others share, are copied with room for `more`.
+  std::string Release(size_t more) &&;
 
   const std::string& str() const {
     const std::string* own = std::get_if<std::string>(&bytes_);
@@ -51,7 +53,7 @@ class SharedBytes {
   }
 
  private:
-  using Shared = std::shared_ptr<const std::string>;  // null once it was moved from
+  using Shared = std::shared_ptr<std::string>;  // null once it was moved from
 
   const std::string& shared() const;
 

@@ -24,7 +24,7 @@ uint64_t InputBytes(const Client& client) {
 }
 
 uint64_t MemoryBytes(const Client& client) {
-  return sizeof(Client) + InputBytes(client) + Load(client.queued_bytes) + OutputBytes(client);
+  return sizeof(Client) + InputBytes(client) + Load(client.transaction_bytes) + OutputBytes(client);
 }
 
 // Arguments are views into the input, so they have no memory of their own (argv-mem); replies are

@@ -23,7 +23,7 @@ void Discard(Session& session, Args, ReplyWriter& reply, uint64_t) {
 
 // Within a transaction it comes too late for what is watched already.
 void Unwatch(Session& session, Args, ReplyWriter& reply, uint64_t) {
-  if (!session.transaction().running) session.transaction().watches.clear();
+  if (!session.transaction().running) session.EndTransaction();
   reply.Simple("OK");
 }
 

@@ -55,6 +55,7 @@ void Session::EndTransaction() {
   transaction_->Clear();
   client_.queued.store(-1, std::memory_order_relaxed);
   client_.queued_bytes.store(0, std::memory_order_relaxed);
+  client_.transaction_bytes.store(0, std::memory_order_relaxed);
 }
 
 // REQUIRES: one is open
@@ -62,6 +63,7 @@ void Session::NoteTransaction() {
   const auto queued = static_cast<int32_t>(transaction_->queue.size());
   client_.queued.store(queued, std::memory_order_relaxed);
   client_.queued_bytes.store(transaction_->queued_bytes, std::memory_order_relaxed);
+  client_.transaction_bytes.store(transaction_->MemoryBytes(), std::memory_order_relaxed);
 }
 
 // WATCH or EXEC.
@@ -127,22 +129,20 @@ bool Session::Watch(const CommandRow& row, Args args, uint64_t now_ms) {
     return false;
   }
   const size_t from = transaction.watches.size();
-  if (from + args.size() > kWatchedKeysMax) {
+  if (from + args.size() - 1 > kWatchedKeysMax) {
     Refuse(kTransactionTooLarge);
     return false;
   }
   const uint8_t stored = node_.view().topology().databases().Stored(db_);
   for (std::string_view key : args.subspan(1)) {
-    const bool known = std::any_of(
-        transaction.watches.begin(), transaction.watches.end(),
-        [&](const Transaction::Watched& each) { return each.key == key && each.db == db_; });
-    if (known) continue;
+    if (!transaction.NoteWatched(key, db_)) continue;
     auto absence =
         std::make_shared<AbsenceWatch>(server_.shared(), node_.view(), key, stored, now_ms);
     transaction.watches.push_back({std::string(key), db_, std::move(absence), {}, stored});
   }
   transaction.is_exec = false;
-  transaction.PlanWatch(from, node_.view().topology());
+  transaction.PlanWatch(from, node_.view());
+  client_.transaction_bytes.store(transaction.MemoryBytes(), std::memory_order_relaxed);
   return true;
 }
 
@@ -274,9 +274,7 @@ void Session::EndSteps() {
   if (transaction.is_exec || !transaction.outcome.empty()) {
     EndTransaction();
   } else {
-    std::vector<Transaction::Watched> watches = std::move(transaction.watches);
-    transaction.Clear();
-    transaction.watches = std::move(watches);
+    transaction.ClearButWatches();
   }
 }
 

@@ -13,6 +13,10 @@
 namespace kindred {
 namespace {
 
+// WATCH reads so many slots one after the other. More are read together, so many keys at a time.
+constexpr size_t kSlotsInTurnMax = 8;
+constexpr size_t kKeysOfStepMax = 1000;
+
 // Collects slots: false as soon as there are two.
 class OneSlot {
  public:
@@ -43,6 +47,18 @@ bool IsNil(std::string_view reply) { return reply.starts_with("*-1") || reply.st
 
 }  // namespace
 
+bool Transaction::NoteWatched(std::string_view key, uint8_t db) {
+  const bool is_new = watched_keys_.emplace(key, db).second;
+  if (is_new) watched_bytes_ += key.size();
+  return is_new;
+}
+
+// A watched key's name is in `watches`, in `watched_keys_` and in its stripe.
+size_t Transaction::MemoryBytes() const {
+  return queue.size() * sizeof(Queued) + queued_bytes +
+         watches.size() * (sizeof(Watched) + sizeof(AbsenceWatch)) + 3 * watched_bytes_;
+}
+
 bool Transaction::IsOfOneSlot(const Topology& topology) const {
   OneSlot slot(topology);
   for (const Queued& queued : queue) {
@@ -66,6 +82,9 @@ bool Transaction::WasAbsentKeyWritten(uint64_t now_ms) const {
 void Transaction::PlanCompounds(uint8_t db, bool may_select) {
   SetDatabases(db, may_select);
   steps.clear();
+  for (size_t i = 0; i < queue.size(); ++i) {
+    if (IsClientScript(*queue[i].row)) scripts_.push_back(i);
+  }
   size_t begin = 0;
   bool written = false;
   for (size_t i = 0; i < queue.size(); ++i) {
@@ -78,8 +97,8 @@ void Transaction::PlanCompounds(uint8_t db, bool may_select) {
 }
 
 bool Transaction::HasScript(size_t begin, size_t end) const {
-  return std::ranges::any_of(std::span(queue).subspan(begin, end - begin),
-                             [](const Queued& each) { return IsClientScript(*each.row); });
+  const auto next = std::ranges::lower_bound(scripts_, begin);
+  return next != scripts_.end() && *next < end;
 }
 
 bool Transaction::Splits(size_t index) const {
@@ -142,22 +161,20 @@ Transaction::Step Transaction::StepOf(size_t index) const {
   return {is_session ? Step::What::kSession : Step::What::kCommand, index, {}};
 }
 
-void Transaction::PlanWatch(size_t from, const Topology& topology) {
-  steps = StepsBySlot(Step::What::kRecords, from, topology);
-}
-
-std::vector<Transaction::Step> Transaction::StepsBySlot(Step::What what, size_t from,
-                                                        const Topology& topology) const {
-  std::map<uint16_t, Step> by_slot;
-  for (size_t i = from; i < watches.size(); ++i) {
-    const uint16_t slot = topology.SlotOf(watches[i].key);
-    Step& step = by_slot.try_emplace(slot, Step{what, 0, {}}).first->second;
-    step.watched.push_back(i);
+void Transaction::PlanWatch(size_t from, const ClusterView& view) {
+  reads_outlines_ = view.peer_version() >= kOutlinesVersion;
+  std::map<uint16_t, std::vector<size_t>> by_slot;
+  for (size_t i = from; i < watches.size(); ++i)
+    by_slot[view.topology().SlotOf(watches[i].key)].push_back(i);
+  steps.clear();
+  for (const auto& [slot, places] : by_slot) {
+    for (const size_t place : places) {
+      const bool begins_step = steps.empty() || steps.back().watched.size() == kKeysOfStepMax ||
+                               (by_slot.size() <= kSlotsInTurnMax && place == places.front());
+      if (begins_step) steps.push_back({Step::What::kRecords, 0, {}});
+      steps.back().watched.push_back(place);
+    }
   }
-  std::vector<Step> by_order;
-  by_order.reserve(by_slot.size());
-  for (auto& [slot, step] : by_slot) by_order.push_back(std::move(step));
-  return by_order;
 }
 
 void Transaction::FillCompound(Request* compound) {
@@ -168,8 +185,9 @@ void Transaction::FillCompound(Request* compound) {
     record_args_.clear();
     record_args_.reserve(step.watched.size());
     for (size_t i : step.watched) {
-      record_args_.push_back({RecordRow().name, watches[i].key});
-      compound->commands.push_back({&RecordRow(), record_args_.back(), watches[i].db});
+      record_args_.push_back({RecordRow().name, watches[i].key, kOutlineWord});
+      compound->commands.push_back(
+          {&RecordRow(), Args(record_args_.back()).first(reads_outlines_ ? 3 : 2), watches[i].db});
     }
     return;
   }
@@ -242,5 +260,12 @@ std::string Transaction::Reply(int protocol) const {
 }
 
 void Transaction::Clear() { *this = Transaction(); }
+
+void Transaction::ClearButWatches() {
+  Transaction before = std::exchange(*this, Transaction());
+  watches = std::move(before.watches);
+  watched_keys_ = std::move(before.watched_keys_);
+  watched_bytes_ = before.watched_bytes_;
+}
 
 }  // namespace kindred

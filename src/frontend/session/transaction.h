@@ -21,8 +21,10 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_set.h"
 #include "acl/acl_log.h"
 #include "node/node.h"
 #include "session/absence_watch.h"
@@ -32,9 +34,9 @@
 namespace kindred {
 
 // Bounds of one transaction; a command beyond is refused, and EXEC then, too.
-inline constexpr size_t kQueuedCommandsMax = 16384;
+inline constexpr size_t kQueuedCommandsMax = 2'000'000;
 inline constexpr size_t kQueuedBytesMax = size_t{64} << 20;
-inline constexpr size_t kWatchedKeysMax = 4096;
+inline constexpr size_t kWatchedKeysMax = 2'000'000;
 
 class Transaction {
  public:
@@ -80,7 +82,7 @@ class Transaction {
     };
     What what;
     size_t index = 0;             // In the queue; of a kCompound where its part of it begins.
-    std::vector<size_t> watched;  // Keys of one slot.
+    std::vector<size_t> watched;  // Places in `watches`.
     size_t end = 0;               // kCompound: where its part of the queue ends.
     bool ends_all = true;         // An error is all that is answered: nothing was written before.
   };
@@ -110,6 +112,11 @@ class Transaction {
   Failure failure;      // Of the last step.
   std::vector<AclLogEntry> denials;  // For ACL LOG, once the first look at the watches is over.
 
+  // False: the key is watched already. Otherwise the caller adds it to `watches`.
+  bool NoteWatched(std::string_view key, uint8_t db);
+  // Roughly what the queue and the watches take.
+  size_t MemoryBytes() const;
+
   // Whether all its keys, watched ones included, are of one slot.
   bool IsOfOneSlot(const Topology& topology) const;
   // Whether this node has seen a write of a key that was absent when it was watched.
@@ -117,7 +124,7 @@ class Transaction {
   // The steps of EXEC. `db`: the session's; `may_select`: SELECT works.
   void PlanCompounds(uint8_t db, bool may_select);
   // The steps of WATCH, for the watches from `from` on.
-  void PlanWatch(size_t from, const Topology& topology);
+  void PlanWatch(size_t from, const ClusterView& view);
   // Adds the commands and watches of the step at `done`, which is kRecords or kCompound.
   void FillCompound(Request* compound);
   // The commands of a step that is a kCompound.
@@ -128,9 +135,9 @@ class Transaction {
 
   // As after DISCARD.
   void Clear();
+  void ClearButWatches();
 
  private:
-  std::vector<Step> StepsBySlot(Step::What what, size_t from, const Topology& topology) const;
   Step StepOf(size_t index) const;
   void SetDatabases(uint8_t db, bool may_select);
   bool HasScript(size_t begin, size_t end) const;
@@ -138,7 +145,11 @@ class Transaction {
   bool PlanPart(size_t begin, size_t end, bool written);
   void PlanCompound(size_t begin, size_t end, bool written);
 
-  std::vector<std::array<std::string_view, 2>> record_args_;  // Of the compound that is made.
+  absl::flat_hash_set<std::pair<std::string, uint8_t>> watched_keys_;  // With their databases.
+  size_t watched_bytes_ = 0;                                           // Of their names.
+  bool reads_outlines_ = false;                                        // WATCH needs no values.
+  std::vector<size_t> scripts_;  // Their places in the queue, in order.
+  std::vector<std::array<std::string_view, 3>> record_args_;  // Of the compound that is made.
 };
 
 }  // namespace kindred

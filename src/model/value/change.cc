@@ -41,7 +41,7 @@ void Change::Add(Change next) {
   CHECK(what != What::kDelete && next.kind == kind);
   expires_ms = next.expires_ms;
   if (next.bytes.empty()) return;
-  std::string both = CopyFor(next.bytes, bytes);
+  std::string both = std::move(bytes).Release(next.bytes.size());
   if (what == What::kDelta) {
     both += next.bytes.str();
   } else {
