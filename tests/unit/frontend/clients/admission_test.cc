@@ -43,6 +43,24 @@ TEST_F(AdmissionTest, ASingleCommandPassesPipelines) {
   EXPECT_TRUE(admission_.Admit(2, {}));
 }
 
+TEST_F(AdmissionTest, WideCommandsCountInFullAndSmallOnesPassThem) {
+  uint8_t started = 0;
+  for (; admission_.Admit(1, {256, started}); ++started)
+    admission_.Begin(started, {256, started}, 0);
+  EXPECT_EQ(started, Admission::kWideLimitMin / 256);
+  EXPECT_TRUE(admission_.Admit(2, {}));
+  admission_.End(0, 10'000);
+  EXPECT_EQ(admission_.limit(), Admission::kLimitFirst);
+}
+
+TEST_F(AdmissionTest, TheWidestCommandFitsAndOneMoreBesideIt) {
+  for (const uint8_t key : {1, 2}) {
+    EXPECT_TRUE(admission_.Admit(key, {1'000'000, key}));
+    admission_.Begin(key, {1'000'000, key}, 0);
+  }
+  EXPECT_FALSE(admission_.Admit(3, {100, 3}));
+}
+
 TEST_F(AdmissionTest, AStuckKeyLeavesRoomForOthers) {
   EXPECT_EQ(Flood(1, 7), Admission::kLimitFirst / 2);
   size_t started = Flood(2);

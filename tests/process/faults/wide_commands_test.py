@@ -1,0 +1,31 @@
+"""Wide commands queue, and small ones pass them. tests/bench/wide_commands.py has the speeds."""
+
+import statistics
+
+from kindred import Cluster, check_time, run, temporary_directory
+from wide_load import ROUNDS, wide_load
+
+
+def test_at_once_they_take_about_as_long_as_in_turn(directory):
+    with temporary_directory() as other:
+        in_turn = wide_load(Cluster(other).start()[:1], "mset", 50, 1000, in_turn=True)
+    cluster = Cluster(directory).start()
+    at_once = wide_load(cluster[:1], "mset", 50, 1000)
+    assert not in_turn.errors + at_once.errors
+    with cluster[1].client() as client:
+        assert client("exists", *(f"mset:{n}:{i}" for n in range(50) for i in (0, 999))) == 100
+    check_time(at_once.seconds, 2 * in_turn.seconds, "50 MSETs at once")
+    check_time(statistics.median(at_once.small_seconds), at_once.seconds / 10, "a SET beside them")
+
+
+def test_every_kind_before_and_after_a_failover(_):
+    for kind in ROUNDS:
+        with temporary_directory() as directory:
+            cluster = Cluster(directory).start()
+            assert not wide_load(cluster, kind, 50, 1000, seconds=2).errors, kind
+            cluster[2].kill()
+            assert not wide_load(cluster[:2], kind, 50, 1000).errors, kind
+
+
+if __name__ == "__main__":
+    run(globals())
