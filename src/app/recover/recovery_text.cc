@@ -24,7 +24,7 @@ std::string LossText(const RecoveryFacts& facts) {
       fmt::format("{} of {} nodes survive.{}\n", facts.survivors(), facts.nodes,
                   facts.lost.empty() ? "" : " These are given up, and can never return:");
   for (const RecoveryFacts::Lost& node : facts.lost) {
-    text += fmt::format("  {}  {:<22}{}\n", node.id.substr(0, kShownIdDigits), node.address,
+    text += fmt::format("  {}  {:<21} {}\n", node.id.substr(0, kShownIdDigits), node.address,
                         node.is_outdated ? "runs on outdated data" : "unreachable");
   }
   text += fmt::format("\n{} of {} vnodes have lost their majority.\n", facts.without_majority,

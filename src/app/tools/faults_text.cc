@@ -185,7 +185,7 @@ std::string SitesText(const std::vector<std::string>& told) {
     lags_ms[name] = std::max(lags_ms[name], ParseInt64(fields["lag_ms"]).value_or(0));
     sites.try_emplace(name, std::move(fields));
   }
-  constexpr const char* kSiteRow = "{:<22}{:>9}{:>10}{:>12}{:>12}  {}\n";
+  constexpr const char* kSiteRow = "{:<22} {:>8}{:>10} {:>11} {:>11}  {}\n";
   std::string text = fmt::format(fmt::runtime(kSiteRow), "site", "nodes up", "replicas",
                                  "round trip", "max lag", "if it is lost");
   for (auto& [name, site] : sites) {

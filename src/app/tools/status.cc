@@ -353,14 +353,16 @@ OutageFacts OutageOf(const ClusterStatus& status) {
 
 void Print(const ClusterStatus& status) {
   fmt::print("epoch {}, {} nodes, {} vnodes\n\n", status.epoch, status.nodes.size(), status.vnodes);
-  constexpr const char* kRow = "{:<10}{:<24}{:<9}{:<10}{:>14}{:>10}{:>12}{}\n";
+  constexpr const char* kRow = "{:<10}{:<{}}  {:<9}{:<10}{:>14}{:>10} {:>11}{}\n";
+  size_t width = 22;
+  for (const NodeRow& node : status.nodes) width = std::max(width, AddressOf(node).size());
   const bool has_zones =
       std::ranges::any_of(status.nodes, [](const NodeRow& node) { return !node.zone.empty(); });
-  fmt::print(fmt::runtime(kRow), "node", "client address", "cluster", "state", "first replica",
-             "replica", "keys", has_zones ? "  zone" : "");
+  fmt::print(fmt::runtime(kRow), "node", "client address", width, "cluster", "state",
+             "first replica", "replica", "keys", has_zones ? "  zone" : "");
   for (const NodeRow& node : status.nodes) {
-    fmt::print(fmt::runtime(kRow), node.id.substr(0, 8), AddressOf(node), node.cluster_face.port,
-               StateOf(node), VnodesOf(node.first_slots, status),
+    fmt::print(fmt::runtime(kRow), node.id.substr(0, 8), AddressOf(node), width,
+               node.cluster_face.port, StateOf(node), VnodesOf(node.first_slots, status),
                VnodesOf(node.replica_slots, status), node.keys ? std::to_string(*node.keys) : "-",
                node.zone.empty() ? "" : "  " + node.zone);
   }
