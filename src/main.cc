@@ -106,11 +106,6 @@ int Salvage(const std::string& dir) {
   return 1;
 }
 
-// In the form of all our refusals.
-std::string Refusal(const CLI::App*, const CLI::Error& error) {
-  return fmt::format("kindred: {}; see --help\n", error.what());
-}
-
 // For every subcommand that connects to a node. The names are redis-cli's.
 void AddConnectionOptions(CLI::App* app, std::string* user, TlsOptions* tls) {
   app->add_option("--user", *user,
@@ -409,7 +404,9 @@ int Main(int argc, char** argv) {
   app.set_version_flag("--version",
                        fmt::format("kindred {} (commit {})", KINDRED_VERSION, kBuildCommit));
   app.require_subcommand(0, 1);
-  app.failure_message(Refusal);
+  app.failure_message([argc, argv](const CLI::App*, const CLI::Error& error) {
+    return fmt::format("kindred: {}; see --help\n", HidePasswordsIn(error.what(), argc, argv));
+  });
 
   CLI::App* server = app.add_subcommand("server", "Run one node");
   DescribeServerOptions(server);

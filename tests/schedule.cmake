@@ -14,7 +14,7 @@ set(KINDRED_SIDE_BY_SIDE
   json_and_bloom search_twin search_cluster search_definitions redis_compat_search s3 migrate valkey_server_commands
   startup_import disk_damage swapdb avg_ttl key_events report redis_settings refusals
   released_data older_peers install package surroundings config links subcommands command_list
-  headers finalize pushes queued_commands cold_reads)
+  secrets headers finalize pushes queued_commands cold_reads)
 
 # These are left to `make test-long`: a whole test, or with test:pattern the cases whose names match.
 # Every feature keeps a case with real processes in `make test`.
@@ -43,6 +43,7 @@ set(KINDRED_LONG
   exactly_once:*fifty*,*full_frames*
   expired_events:*rolling_restart*,*a_join*,*frozen_node*
   forgetting:*stood_still*
+  founding:*every_size*,*of_seven*,*nine_pods*
   hostile:*takes_nothing,*many_slow_readers
   http:*slow_senders*,*silent_idle*
   import:*outlasts_a_lost_majority*
@@ -65,6 +66,7 @@ set(KINDRED_LONG
   repair:*dies_in_the_middle*,*who_interrupts*
   restart:*expire_together*
   returning:*rolling_restart*
+  rolling:*is_rotated*
   script_keyspace:*many_keys_on_three*,*many_keys_of_one_slot
   search_cluster:*joins_or*,*frees_its*
   sites:*repairs_a_node*,*large_hash*,*combines_keys*,*home_site_of_three,*second_site*

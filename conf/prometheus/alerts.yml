@@ -194,3 +194,13 @@ groups:
           action: >-
             Read the log of the backup job, such as `journalctl -u kindred-backup`, and run it
             again (docs/backup.md, Scheduled backups).
+
+      - alert: KindredCertificateExpires
+        expr: kindred_tls_certificate_expiry_timestamp_seconds - time() < 7 * 86400
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires within a week."
+          action: >-
+            Renew it, and check in the node's log that it was reloaded (docs/security.md, Rotating
+            certificates).

@@ -424,3 +424,22 @@ tests:
               action: >-
                 Read the log of the backup job, such as `journalctl -u kindred-backup`, and run it
                 again (docs/backup.md, Scheduled backups).
+
+  - name: a certificate that is not renewed in its last week
+    interval: 5m
+    input_series:
+      - series: kindred_tls_certificate_expiry_timestamp_seconds{job="kindred",instance="a",certificate="server"}
+        values: 605400x6  # a week after the tenth minute
+      - series: kindred_tls_certificate_expiry_timestamp_seconds{job="kindred",instance="b",certificate="server"}
+        values: 605400x3 9000000x2
+    alert_rule_test:
+      - {alertname: KindredCertificateExpires, eval_time: 20m, exp_alerts: []}
+      - alertname: KindredCertificateExpires
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {job: kindred, instance: a, certificate: server, severity: warning}
+            exp_annotations:
+              summary: "The server certificate of a expires within a week."
+              action: >-
+                Renew it, and check in the node's log that it was reloaded (docs/security.md,
+                Rotating certificates).

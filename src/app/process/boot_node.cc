@@ -70,7 +70,8 @@ absl::Status TakePlace(const Config& config, Identity* identity) {
   } else if (std::ranges::any_of(nodes, is_gone)) {
     return absl::FailedPreconditionError(
         fmt::format("the data directory {} holds the data of node {}, which is a member of the "
-                    "cluster: a replacement for {} needs an empty one",
+                    "cluster: a replacement for {} needs an empty one; keep this one, and start it "
+                    "without replace",
                     config.GetText("dir"), identity->self.id, gone));
   }
   return absl::OkStatus();

@@ -36,6 +36,7 @@ ClusterSearch::ClusterSearch(const Config& config, bool is_try, Loop& first, Sha
     : join_(config.GetText("join")),
       timeout_s_(is_try ? kTrySecondsMax : config.GetNumber("join-timeout")),
       is_try_(is_try),
+      needs_all_(config.GetText("join-quorum") == "all"),
       first_(first),
       shared_(shared),
       signals_(signals),
@@ -48,6 +49,10 @@ absl::Status ClusterSearch::Find() {
   if (is_try_ && !has_joined() && shared_.cluster().view()->members().size() == 1) {
     return absl::FailedPreconditionError(
         "that is this node itself: name a member of the cluster to join");
+  }
+  if (search_.state == Seeker::State::kResumed) {
+    Log(LogLevel::kNotice, "this node holds keys, and goes on as a cluster that others can join");
+    return absl::OkStatus();
   }
   // If there is little to take over, whoever looks when it is ready sees it in its place.
   if (has_joined()) {
@@ -95,11 +100,11 @@ absl::Status ClusterSearch::WhyNoCluster() const {
         fmt::format("the cluster of {} has not accepted this node within {} s: {} ({})", join_,
                     timeout_s_, search_.trouble, search_.report));
   }
-  return absl::FailedPreconditionError(
-      fmt::format("no cluster was found within {} s ({}): start one of its members or, for a new "
-                  "cluster, more than half of the {} nodes in join; join has to name peer ports, "
-                  "and nodes on other machines need the same cluster-secret-file and tls-cluster",
-                  timeout_s_, search_.report, search_.nodes));
+  return absl::FailedPreconditionError(fmt::format(
+      "no cluster was found within {} s ({}): start one of its members or, for a new "
+      "cluster, {} of the {} nodes in join; join has to name peer ports, "
+      "and nodes on other machines need the same cluster-secret-file and tls-cluster",
+      timeout_s_, search_.report, needs_all_ ? "all" : "more than half", search_.nodes));
 }
 
 void ClusterSearch::WaitForPeers() {

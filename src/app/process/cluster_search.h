@@ -59,6 +59,7 @@ class ClusterSearch {
   const std::string join_;
   const int64_t timeout_s_;  // 0: none
   const bool is_try_;
+  const bool needs_all_;
   Loop& first_;
   Shared& shared_;
   Signals& signals_;

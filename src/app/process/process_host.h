@@ -30,6 +30,7 @@ class ProcessHost : public Host {
   absl::StatusOr<std::string> ReadFile(const std::string& path) override;
   absl::Status ReplaceFile(const std::string& path, const std::string& text) override;
   absl::Status ConfigureTls(const Config& config) override;
+  CertificateExpiry certificate_expiry() const override { return tls_.expiry(); }
   void Stop() override;
   void Join(const std::string& member, const std::string& gone) override {
     joins_.Ask({member, gone});

@@ -17,7 +17,8 @@ absl::Status RefusedNode::Look(Shared& shared) {
   if (refusal->why == Why::kGivenUp) {
     return absl::FailedPreconditionError(
         fmt::format("the node at {} has given up this node in a forced recovery, so the data in {} "
-                    "is obsolete: to join again it needs an empty directory",
+                    "is obsolete: to join again it needs an empty directory; keep the old one, "
+                    "which may hold writes that the survivors lack",
                     refusal->by, dir_));
   }
   if (refusal->why == Why::kCopy) {

@@ -63,17 +63,18 @@ uint64_t RandomSeed() {
   return seed;
 }
 
-absl::StatusOr<std::string> ReadSecret(const std::string& path) {
+absl::StatusOr<std::string> ReadSecret(const Config& config, std::string_view option) {
+  const std::string& path = config.GetText(option);
   if (path.empty()) return std::string();
   std::ifstream file(path, std::ios::binary);
   std::ostringstream bytes;
   if (!file || !(bytes << file.rdbuf())) {
     return absl::FailedPreconditionError(
-        fmt::format("the cluster-secret-file {} cannot be read, or is empty", path));
+        fmt::format("the {} {} cannot be read, or is empty", option, path));
   }
   std::string secret(absl::StripAsciiWhitespace(bytes.str()));
   if (secret.empty()) {
-    return absl::FailedPreconditionError(fmt::format("the cluster-secret-file {} is empty", path));
+    return absl::FailedPreconditionError(fmt::format("the {} {} is empty", option, path));
   }
   return secret;
 }
@@ -108,7 +109,7 @@ uint64_t WriteCommandsOf(Server& server) {
 
 uint32_t LoopCount(const Config& config) {
   const auto asked = static_cast<uint32_t>(config.GetNumber("threads"));
-  return asked > 0 ? asked : UsableCores();
+  return asked > 0 ? asked : DefaultThreads(UsableCores(), MeasureProcess().memory_limit_bytes);
 }
 
 }  // namespace
@@ -155,9 +156,12 @@ absl::Status ServerProcess::Run() {
 }
 
 absl::Status ServerProcess::ReadClusterSecret() {
-  auto secret = ReadSecret(config_.GetText("cluster-secret-file"));
+  auto secret = ReadSecret(config_, "cluster-secret-file");
   if (!secret.ok()) return secret.status();
   handshake_.secret = *std::move(secret);
+  auto secondary = ReadSecret(config_, "cluster-secret-secondary-file");
+  if (!secondary.ok()) return secondary.status();
+  handshake_.secondary_secret = *std::move(secondary);
   handshake_.hmac = HmacSha256;
   return absl::OkStatus();
 }
@@ -276,7 +280,9 @@ void ServerProcess::StartLoops() {
   const std::vector<int> peers = listeners_.TakePeers();
   loops_[0]->BeginSearch(
       {*config_.join(), identity_.self.host, HostsOf(peers), config_.ports().peer,
-       static_cast<size_t>(config_.GetNumber("join-nodes"))},
+       static_cast<size_t>(config_.GetNumber("join-nodes")),
+       config_.GetText("join-quorum") == "all",
+       static_cast<uint64_t>(config_.GetNumber("join-delay-ms"))},
       SeeksCluster(config_, identity_, is_try()));
   loops_[0]->ListenForPeers(peers, /*loopback_only=*/handshake_.secret.empty());
   for (auto& loop : loops_) loop->Start(loops_);
@@ -332,6 +338,13 @@ absl::Status ServerProcess::SettleUsers(bool has_joined) {
   const auto note = server_->SettleUsers(has_joined);
   if (!note.ok()) return absl::FailedPreconditionError(note.status().message());
   if (!note->empty()) Log(LogLevel::kNotice, "{}", *note);
+  const auto users = server_->acl().Now().users;
+  const AclUser& user = users->default_user();
+  if (!config_.GetText("requirepass").empty() && user.on && user.nopass) {
+    Log(LogLevel::kWarning,
+        "requirepass is not in force, and clients need NO PASSWORD: the ACL file or the cluster's "
+        "users override it; give `default` a password there");
+  }
   Loop& first = *loops_[0];
   first.Call([this, &first] { server_->ProposeUsers(first.node(), first.now_ms()); });
   return absl::OkStatus();
@@ -392,12 +405,23 @@ absl::Status ServerProcess::WaitForTheEnd() {
     }
     FollowLogFile();  // logrotate sends no signal where it was set up for a Redis
     KeepHugePagesWhole();
+    ReloadChangedTlsFiles();
     if (std::string now = server_->config().GetText("loglevel"); now != level) {
       level = std::move(now);
       SetLogLevel(level);
     }
   }
   return absl::OkStatus();
+}
+
+// Called once a second. Files that cannot be used are tried again at each check.
+void ServerProcess::ReloadChangedTlsFiles() {
+  if (!config_.uses_tls()) return;
+  const Config config = server_->config();
+  const int64_t interval_s = config.GetNumber("tls-auto-reload-interval");
+  if (interval_s == 0 || ++seconds_since_tls_check_ < interval_s) return;
+  seconds_since_tls_check_ = 0;
+  if (tls_.HaveFilesChanged(TlsSettingsOf(config))) server_->ReloadTls().IgnoreError();
 }
 
 // A cluster client reads a new slot map when it gets MOVED. Not all do so at a dead address.

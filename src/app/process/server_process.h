@@ -86,6 +86,7 @@ class ServerProcess {
   absl::Status WaitForTheEnd();
   void RedirectClusterClients();
   void UpdateSentinel();
+  void ReloadChangedTlsFiles();
   void ShareMemory();
   void Stop();
 
@@ -109,6 +110,7 @@ class ServerProcess {
 
   HandshakeSettings handshake_;
   TlsContext tls_;
+  int64_t seconds_since_tls_check_ = 0;
   Identity identity_;
   uint64_t boot_sequence_ = 0;  // of the batch that begins this life
   std::unique_ptr<RocksStore> store_;

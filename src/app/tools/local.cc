@@ -202,7 +202,8 @@ std::vector<std::string> LocalCluster::ServerArgs(int index,
   add_port("--tls-port", options_.tls_port);
   add_port("--tls-cluster-port", options_.tls_cluster_port);
   add_port("--sentinel-port", options_.sentinel_port);
-  args.insert(args.end(), {"--join", JoinList()});  // a member does not heed it
+  args.insert(args.end(), {"--join", JoinList()});    // a member does not heed it
+  args.insert(args.end(), {"--join-delay-ms", "0"});  // no member is missing from the list
   if (!Has(options_.server_options, "--threads")) {
     const int threads = std::max(1, options_.cores / options_.nodes);
     args.insert(args.end(), {"--threads", std::to_string(threads)});

@@ -10,8 +10,8 @@
 #include <cstring>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "base/check.h"
+#include "base/line_end.h"
 #include "base/number.h"
 #include "fmt/format.h"
 
@@ -40,6 +40,10 @@ bool WaitForSocket(int fd, int16_t events, int timeout_ms) {
 }  // namespace
 
 absl::StatusOr<HostAndPort> ParseHostAndPort(std::string_view text) {
+  if (text.find('@') != std::string_view::npos) {
+    return absl::InvalidArgumentError(
+        "a node's address is HOST:PORT; log in with --user and REDISCLI_AUTH");
+  }
   const size_t colon = text.rfind(':');
   std::string_view host = colon == std::string_view::npos ? "" : text.substr(0, colon);
   const std::string_view digits = colon == std::string_view::npos ? text : text.substr(colon + 1);
@@ -94,23 +98,30 @@ std::optional<Credentials> LoginOf(const std::string& user) {
 }
 
 absl::Status RedisClient::LogIn(const std::optional<Credentials>& credentials) {
-  if (!credentials) {
-    const char* password = std::getenv(kPasswordVariable);
-    if (password == nullptr) return absl::OkStatus();
-    const absl::Status login = AskText({"AUTH", "default", password}).status();
-    // A node that is looking for its cluster answers so, and hangs up.
-    const bool is_starting = absl::StrContains(login.message(), "answers: LOADING");
-    return is_starting ? absl::UnavailableError(login.message()) : login;
-  }
-  const auto& [user, password] = *credentials;
-  if (user.empty() && password.empty()) return absl::OkStatus();
-  // Before version 6, Redis knows only the first form.
-  const auto reply = user.empty() ? Ask({"AUTH", password}) : Ask({"AUTH", user, password});
+  const char* variable = std::getenv(kPasswordVariable);
+  if (!credentials && variable == nullptr) return absl::OkStatus();
+  const Credentials login = credentials ? *credentials : Credentials{"default", variable};
+  if (login.user.empty() && login.password.empty()) return absl::OkStatus();
+  const auto ask = [&](const std::string& password) {
+    // Before version 6, Redis knows only the first form.
+    return login.user.empty() ? Ask({"AUTH", password}) : Ask({"AUTH", login.user, password});
+  };
+  auto reply = ask(login.password);
   if (!reply.ok() || (*reply)->type != REDIS_REPLY_ERROR) return reply.status();
+  std::string error((*reply)->str, (*reply)->len);
+  // A password may have been saved with a line end that the server's lacks.
+  if (const std::string bare(WithoutLineEnd(login.password)); bare != login.password) {
+    reply = ask(bare);
+    if (reply.ok() && (*reply)->type != REDIS_REPLY_ERROR) return absl::OkStatus();
+  }
   // The error for an unknown command repeats its arguments.
-  const std::string_view error((*reply)->str, (*reply)->len);
-  return absl::FailedPreconditionError(
-      fmt::format("{} refuses the login: {}", name_, error.substr(0, error.find(", with args"))));
+  error = error.substr(0, error.find(", with args"));
+  if (credentials)
+    return absl::FailedPreconditionError(fmt::format("{} refuses the login: {}", name_, error));
+  const std::string sentence = fmt::format("{} answers: {}{}", name_, error, HintFor(error));
+  // A node that is looking for its cluster answers so, and hangs up.
+  return error.starts_with("LOADING") ? absl::UnavailableError(sentence)
+                                      : absl::FailedPreconditionError(sentence);
 }
 
 void RedisClient::FormatLength(char type, size_t length, std::string* out) {

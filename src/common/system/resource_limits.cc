@@ -79,4 +79,10 @@ uint32_t CoreLimit(uint32_t cores, const std::string& root) {
 
 uint32_t UsableCores() { return CoreLimit(std::max(1u, CoresInAffinity())); }
 
+uint32_t DefaultThreads(uint32_t cores, uint64_t memory_limit_bytes) {
+  constexpr uint64_t kBytesPerThread = 128u << 20;
+  return static_cast<uint32_t>(
+      std::clamp<uint64_t>(memory_limit_bytes / kBytesPerThread, 1, cores));
+}
+
 }  // namespace kindred

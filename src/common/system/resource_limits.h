@@ -19,6 +19,9 @@ uint32_t CoreLimit(uint32_t cores, const std::string& root = {});
 // The cores that the calling thread may run on, within that limit. At least 1.
 uint32_t UsableCores();
 
+// One event loop for each core, but few enough that their buffers are a small part of the memory.
+uint32_t DefaultThreads(uint32_t cores, uint64_t memory_limit_bytes);
+
 }  // namespace kindred
 
 #endif  // KINDRED_SYSTEM_RESOURCE_LIMITS_H_

@@ -191,14 +191,9 @@ uint64_t Members::KeysHere() const {
 }
 
 // The first topology may have come before the answer; then others may have written here already.
-std::string Members::WhyNotToJoin(const Turn& turn) const {
-  if (turn.view->members().size() > 1 || KeysHere() == 0) return {};
-  return "this node holds keys of its own; join with an empty directory";
-}
-
 void Members::Join(Peer seed, const Turn& turn) {
   seed_ = seed;
-  join_failure_ = {WhyNotToJoin(turn)};
+  join_failure_ = {turn.view->members().size() == 1 && KeysHere() > 0 ? kHoldsKeys : ""};
   join_state_ = join_failure_.why.empty() ? JoinState::kAsking : JoinState::kRefused;
 }
 

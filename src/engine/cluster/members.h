@@ -78,8 +78,11 @@ class Members {
   void Join(Peer seed, const Turn& turn);
   // Asks it at once.
   void AskToJoin(Peer seed, const Turn& turn);
-  // Why this node cannot join others, in one sentence; empty: it can.
-  std::string WhyNotToJoin(const Turn& turn) const;
+  // A node that is alone can join others only without keys.
+  uint64_t KeysHere() const;
+  static constexpr char kHoldsKeys[] =
+      "this node holds keys of its own, which may be their only copy: start it without join to "
+      "serve them, or give another dir to join as a new node";
   // Not while the users of a node that has started are unsettled (cluster/seeker.h).
   void set_takes_joiners(bool takes) { takes_joiners_ = takes; }
   JoinState join_state() const { return join_state_; }
@@ -164,7 +167,6 @@ class Members {
   template <typename AnyHeartbeat>
   void Learn(Peer from, const AnyHeartbeat& heartbeat, const Turn& turn);
   std::set<Peer> TellMembers(const Message& message, const Turn& turn);
-  uint64_t KeysHere() const;
   void AnswerJoin(const Joiner& joiner, ChangeFailure failure, const Turn& turn);
   void StartJoin(const Joiner& joiner, const JoinAsk& ask, const Turn& turn);
   void StartReplacement(const Joiner& asker, const std::string& gone, Topology next,

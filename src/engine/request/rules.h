@@ -197,6 +197,12 @@ struct Rules {
   Rule renew_headers = true;  // a header changes in the batch that changes its body
   Rule delete_bodies = true;  // and a body goes with its header
 
+  // Bootstrap (cluster/seeker.h, tests/sim/founding_test.cc).
+  Rule resume_alone = true;     // a listed node that holds keys is the cluster
+  Rule heed_callers = true;     // a node that is dialed as a lost member founds nothing
+  Rule await_callers = true;    // so a new node first listens for that
+  Rule await_all_seeds = true;  // with `join-quorum all`
+
   // Upgrades (tests/sim/finalize_test.cc).
   Rule finalize_all_up = true;         // a member that is down may have gone back
   Rule finalize_all_upgraded = true;   // as their own links have told

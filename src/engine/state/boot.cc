@@ -240,6 +240,8 @@ bool ForgetOwnCluster(Store& store, const Identity& identity) {
     forget.Delete(Column::kMeta, std::string(kFinalizedFormatKey));
     forget.Put(Column::kMeta, kNewLifeKey, TimeEntry(identity.life));
   }
+  // Its cluster has shrunk to this node. The vote would found it again, with members that are gone.
+  if (alone.epoch() > 1) forget.Delete(Column::kMeta, kFoundingVoteKey);
   store.Commit(std::move(forget));
   for (const Column column : {Column::kRecords, Column::kExpiry, Column::kHints}) {
     DeleteFrom(store, column, [](std::string_view) { return true; });

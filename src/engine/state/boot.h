@@ -63,6 +63,9 @@ absl::StatusOr<Booted> Boot(Store& store, const BootOptions& options, uint64_t n
 // A node's identity by the entries of its column `meta`, as far as they tell.
 Identity StoredIdentity(std::span<const Entry> meta);
 
+// In the column `meta`: this node's vote on founding a cluster (cluster/seeker.h).
+inline constexpr char kFoundingVoteKey[] = "founding";
+
 // A node that was alone, and is to join others, brings nothing along: by what it remembers of its
 // own cluster a flush that it has seen would end their keys, and an epoch larger than theirs their
 // membership. It is itself all the same, and its users stay until it has joined.

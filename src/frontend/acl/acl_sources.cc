@@ -8,6 +8,7 @@
 #include "acl/secrets.h"
 #include "base/bytes.h"
 #include "base/check.h"
+#include "base/line_end.h"
 #include "fmt/format.h"
 
 namespace kindred {
@@ -26,6 +27,9 @@ Acl::Edit SettingPassword(const CommandTable& commands, std::string_view passwor
         CHECK(!ApplyAclRule(commands, "resetpass", &user));
         const std::string rule = password.empty() ? "nopass" : fmt::format(">{}", password);
         CHECK(!ApplyAclRule(commands, rule, &user));
+        // Of the clients that read the same secret, some strip its line end and some do not.
+        if (const std::string_view bare = WithoutLineEnd(password); !bare.empty())
+          CHECK(!ApplyAclRule(commands, fmt::format(">{}", bare), &user));
         users->Put(std::move(user));
         return std::nullopt;
       };
@@ -115,6 +119,7 @@ absl::StatusOr<std::string> AclSources::Settle(std::string_view requirepass, boo
         return absl::InvalidArgumentError(
             fmt::format("the rules of {} are longer than {} bytes", path_, kRosterBytesMax));
       }
+      note.clear();  // the file replaces the default user too
       edit = ReplacingBy(*std::move(users));
       say(fmt::format("the users of {} are those of the cluster", path_));
     }

@@ -138,7 +138,9 @@ absl::StatusOr<AclUsers> AclUsers::FromFile(const CommandTable& commands, std::s
     if (words[0] != kUser || words.size() < 2) {
       troubles += where + " should start with user keyword followed by the username. ";
     } else if (HasSpaces(words[1])) {
-      troubles += fmt::format("'{}: username '{}' contains invalid characters. ", where, words[1]);
+      // After a tab come the rules, with their passwords.
+      troubles += fmt::format("'{}: username '{}' contains invalid characters. ", where,
+                              words[1].substr(0, words[1].find_first_of("><#!")));
     } else if (words[1] == kDefaultUser ? has_default : users.Find(words[1]) != nullptr) {
       troubles += fmt::format("WARNING: Duplicate user '{}' found on line {}. ", words[1], number);
     } else {

@@ -23,6 +23,13 @@ absl::Status Invalid(const std::string& sentence) { return absl::InvalidArgument
 
 absl::string_view Abseil(std::string_view text) { return {text.data(), text.size()}; }
 
+// For a message. Wrong quoting puts several arguments into one, so a password may follow `end`.
+std::string Excerpt(std::string_view text, size_t end) {
+  constexpr size_t kBytesMax = 128;
+  return fmt::format("{}{}", text.substr(0, std::min(end, kBytesMax)),
+                     end < text.size() ? " ..." : "");
+}
+
 // `text` as the table keeps it, so that whoever reads compares once. REQUIRES: it is not refused
 std::string Normalized(const OptionRow& row, const std::string& old, std::string_view text) {
   switch (row.type) {
@@ -101,10 +108,13 @@ absl::Status Config::Set(std::string_view name, std::string_view text) {
     const std::string_view nearest = NearestOption(name);
     const std::string hint = nearest.empty() ? "; `kindred server --help` lists all"
                                              : fmt::format(" (did you mean '{}'?)", nearest);
-    return Invalid(fmt::format("unknown option '{}'{}", name.substr(0, 128), hint));
+    return Invalid(
+        fmt::format("unknown option '{}'{}", Excerpt(name, name.find_first_of(" \t\r\n=:")), hint));
   }
   if (std::optional<std::string> why = WhyRefused(*row, text)) {
-    return Invalid(fmt::format("{} cannot be '{}': {}", row->name, text.substr(0, 128), *why));
+    if (IsPassword(*row)) return Invalid(fmt::format("{} is not valid: {}", row->name, *why));
+    const size_t end = std::min(text.find(" --"), text.find_first_of("\r\n"));
+    return Invalid(fmt::format("{} cannot be '{}': {}", row->name, Excerpt(text, end), *why));
   }
   const size_t index = IndexOf(*row);
   texts_[index] = Normalized(*row, texts_[index], text);
@@ -183,6 +193,12 @@ absl::Status Config::Check() const {
   }
   if (!GetText("join").empty() && all.peer == 0) {
     return Invalid("join needs a peer-port");
+  }
+  if (GetText("join").find('@') != std::string::npos) {
+    return Invalid("join takes HOST:PEERPORT, without a user or a password");
+  }
+  if (GetText("cluster-secret-file").empty() && !GetText("cluster-secret-secondary-file").empty()) {
+    return Invalid("cluster-secret-secondary-file needs cluster-secret-file");
   }
   if (!join().has_value()) {
     return Invalid(

@@ -27,6 +27,7 @@ constexpr std::string_view kPaths[] = {
     "unixsocket",
     "aclfile",
     "cluster-secret-file",
+    "cluster-secret-secondary-file",
     "tls-cert-file",
     "tls-key-file",
     "tls-ca-cert-file",
@@ -86,6 +87,19 @@ std::string_view WhyNever(const std::string& name, const std::vector<std::string
   return {};
 }
 
+// A single word, as TOML and --rename-command=... give it, holds any number of pairs.
+absl::Status AddRenamed(const std::vector<std::string>& words,
+                        std::vector<RenamedCommand>* renamed) {
+  std::vector<std::string> names;
+  if (words.size() == 2) {
+    names = words;
+  } else if (words.size() != 1 || !SplitRedisWords(words[0], &names) || names.size() % 2 != 0) {
+    return InvalidFile("rename-command takes a command and its new name");
+  }
+  for (size_t i = 0; i < names.size(); i += 2) renamed->push_back({names[i], names[i + 1]});
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<std::string> ReadConfigFile(const std::string& path) {
@@ -119,7 +133,9 @@ absl::Status Config::LoadOwnText(std::string_view text, std::string_view file_na
   }
   for (const TomlEntry& entry : *entries) {
     if (entry.name.empty()) continue;
-    if (const absl::Status set = Set(entry.name, entry.value); !set.ok()) {
+    const absl::Status set = entry.name == kRenameCommand ? AddRenamed({entry.value}, &renamed_)
+                                                          : Set(entry.name, entry.value);
+    if (!set.ok()) {
       return InvalidFile(
           fmt::format("{}:{}: {}", file_name, entry.first_line + 1, std::string(set.message())));
     }
@@ -138,11 +154,7 @@ absl::Status Config::SetWords(std::string_view name, const std::vector<std::stri
     user_lines_ += fmt::format("user {}\n", absl::StrJoin(words, " "));
     return absl::OkStatus();
   }
-  if (lower == "rename-command") {
-    if (words.size() != 2) return InvalidFile("rename-command takes a command and its new name");
-    renamed_.push_back({words[0], words[1]});
-    return absl::OkStatus();
-  }
+  if (lower == kRenameCommand) return AddRenamed(words, &renamed_);
   const auto is_comment = [](const std::string& word) { return word.starts_with('#'); };
   if (words.size() > 1 && std::any_of(words.begin() + 1, words.end(), is_comment)) {
     return InvalidFile("a comment needs a line of its own");

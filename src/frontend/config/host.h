@@ -46,6 +46,13 @@ struct ProcessFacts {
   uint64_t store_loads = 0;
 };
 
+// When the certificates in use expire, in Unix seconds; 0: there is none.
+struct CertificateExpiry {
+  int64_t server_s = 0;
+  int64_t client_s = 0;  // Of tls-client-cert-file.
+  int64_t ca_s = 0;      // The earliest of tls-ca-cert-file and the server's chain.
+};
+
 class Host : public Files {
  public:
   // Time that only grows, for durations, and the time of day.
@@ -65,6 +72,7 @@ class Host : public Files {
   // Reads certificates and keys again, as the options tls-* have them. New connections get them;
   // where it fails all stays as it was, and the status says why. Blocks on the disk.
   virtual absl::Status ConfigureTls(const Config& config) = 0;
+  virtual CertificateExpiry certificate_expiry() const = 0;
 
   // The process is to end, as a SIGTERM would have it.
   virtual void Stop() = 0;

@@ -223,7 +223,6 @@ constexpr std::array kIdleRows = {
     Bool("lua-enable-insecure-api", "", "no", kNotYet),
     Bool("gopher-enabled", "", "no", kNotYet),
     IdleText("availability-zone", "", "", kNotYet),
-    Number("tls-auto-reload-interval", "", "0", kNotYet),
     Number("slowlog-entry-max-argc", "", "32", kNotYet, {2, kIntMax}),
     Number("slowlog-entry-max-string-len", "", "128", kNotYet, {1, kUnbounded}),
     IdleText("cluster-slot-stats-enabled", "", "no", kNotYet),

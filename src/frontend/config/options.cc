@@ -10,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "base/check.h"
+#include "base/line_end.h"
 #include "base/number.h"
 #include "command/consistency.h"
 #include "config/buffer_limits.h"
@@ -116,7 +117,7 @@ constexpr std::array kRows = {
     Text("unixsocketgroup", "", kNetwork,
          "The name of the group that owns unixsocket; empty means the group of the process."),
     Integer("threads", "0", {0, 256}, kNetwork, kAtStart,
-            "The number of event-loop threads; 0 means one for each core allowed by the CPU affinity and the cgroup quota."),
+            "The number of event-loop threads; 0 means one for each core allowed by the CPU affinity and the cgroup quota, but at most one for each 128 MiB of memory."),
     Integer("maxclients", "10000", {1, 1000000}, kNetwork, kRunTime,
             "The maximum number of client connections; further ones get an error and are closed."),
     Integer("timeout", "0", {0, 2147483647}, kNetwork, kRunTime,
@@ -178,11 +179,18 @@ constexpr std::array kRows = {
     Changeable("tls-ciphersuites", kTls, "The TLS 1.3 cipher suites; empty means OpenSSL's default."),
     OptionRow{"tls-prefer-server-ciphers", "", OptionType::kBool, "no", 0, 0, "", kTls, kRunTime,
               "Choose the cipher by the server's order of preference, not the client's."},
+    Integer("tls-auto-reload-interval", "0", {0, INT32_MAX}, kTls, kRunTime,
+            "Seconds between checks of the TLS files, which are reloaded if they have changed; 0 means never."),
 
     Text("join", "", kCluster,
          "Seed nodes as HOST:PEERPORT, separated by commas; use the same list on all nodes. The node joins their cluster, or creates one with a majority of them. A restarting member needs it only if all other addresses have changed."),
     Integer("join-nodes", "0", {0, 1000}, kCluster, kAtStart,
             "The number of nodes in a new cluster, if a name in join resolves to several; 0 means the number of addresses in join."),
+    Enum("join-quorum", "", "majority", "majority|all", kCluster, kAtStart,
+         "How many of the nodes in join must be up to create a cluster. With all, empty nodes never create a second one while a listed member is down."),
+    // The default exceeds the gap between two attempts to connect (network/dialed_link.h).
+    Integer("join-delay-ms", "2000", {0, 3600000}, kCluster, kAtStart,
+            "How long an empty node waits for a member of an existing cluster to dial it, before it helps to create a new one."),
     Integer("join-timeout", "240", {0, 86400}, kCluster, kAtStart,
             "Seconds after which a node that has found no cluster exits; 0 means never. Until then clients get -LOADING."),
     Text("replace", "", kCluster,
@@ -208,6 +216,8 @@ constexpr std::array kRows = {
             "This node's share of the data, relative to the other nodes' weights."),
     Text("cluster-secret-file", "", kCluster,
          "A file with the shared secret that authenticates nodes; without one, peers are accepted from this machine only."),
+    Text("cluster-secret-secondary-file", "", kCluster,
+         "A file with a second secret that is accepted from other nodes, for rotating the secret."),
     Enum("atomic-multi-key", "", "auto", "auto|yes|no", kCluster, kRunTime,
          "In a cluster, MSET, MGET, DEL and their like run as one transaction, up to 1000 keys: "
          "while each key has a majority (auto), or else not at all (yes). With no they run key by key, which is faster."),
@@ -403,6 +413,10 @@ bool TakesWords(const OptionRow& row) {
          std::find(std::begin(kLists), std::end(kLists), row.name) != std::end(kLists);
 }
 
+bool IsPassword(const OptionRow& row) {
+  return row.type == OptionType::kText && (row.name.ends_with("pass") || row.name == "masterauth");
+}
+
 std::string_view SectionTitle(OptionSection section) {
   switch (section) {
     case OptionSection::kNetwork:
@@ -467,6 +481,8 @@ std::optional<std::string> WhyRefused(const OptionRow& row, std::string_view tex
     case OptionType::kText:
       if (row.name == "sentinel-name" && (text.empty() || text.find_first_of(" \t") != text.npos))
         return "argument must be one word";
+      // A line end alone must not turn into no password.
+      if (IsPassword(row) && !WithoutLineEnd(text).empty()) text = WithoutLineEnd(text);
       if (text.find_first_of(std::string_view("\0\r\n", 3)) == std::string_view::npos) {
         return std::nullopt;
       }

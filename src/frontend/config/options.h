@@ -33,6 +33,9 @@ std::string_view NearestOption(std::string_view name);
 // Whether its value is a list of words, which Redis's files have without quotes: bind 127.0.0.1 ::1
 bool TakesWords(const OptionRow& row);
 
+// No message may show its value, which may have a line end.
+bool IsPassword(const OptionRow& row);
+
 // "Network", ...
 std::string_view SectionTitle(OptionSection section);
 

@@ -34,15 +34,6 @@ absl::Status InvalidLine(const std::string& sentence) {
   return absl::InvalidArgumentError(sentence);
 }
 
-// False: the quotes are not balanced.
-bool SplitWords(std::string_view line, std::vector<std::string>* words) {
-  std::string bytes;
-  std::vector<ArgumentSpan> spans;
-  if (!SplitInlineArguments(line, &bytes, &spans)) return false;
-  for (const ArgumentSpan& span : spans) words->push_back(bytes.substr(span.begin, span.length));
-  return true;
-}
-
 bool IsComment(std::string_view line) {
   const size_t begin = line.find_first_not_of(" \t");
   return begin == std::string_view::npos || line[begin] == '#';
@@ -93,7 +84,7 @@ class Reader {
  private:
   absl::Status ApplyLine(std::string_view line) {
     std::vector<std::string> words;
-    if (!SplitWords(line, &words)) return InvalidLine("the quotes are not balanced");
+    if (!SplitRedisWords(line, &words)) return InvalidLine("the quotes are not balanced");
     if (words.empty()) return absl::OkStatus();
     // On Redis that is the port of the bus between the nodes; here it is that of a face.
     if (absl::AsciiStrToLower(words[0]) == "cluster-port") words[0] = "peer-port";
@@ -116,7 +107,7 @@ class Reader {
 // Null: it is no option's line.
 const OptionRow* RowOfDirective(std::string_view line, std::string* name) {
   std::vector<std::string> words;
-  if (IsComment(line) || !SplitWords(line, &words) || words.empty()) return nullptr;
+  if (IsComment(line) || !SplitRedisWords(line, &words) || words.empty()) return nullptr;
   *name = words[0];
   return FindOption(absl::AsciiStrToLower(words[0]) == "cluster-port" ? "peer-port" : words[0]);
 }
@@ -198,6 +189,14 @@ std::string RewriteRedisText(std::string_view text, const std::string& path, con
   if (out.find(kRewriteSign) == std::string::npos) out += std::string(kRewriteSign) + end;
   for (const OptionRow* row : missing) out += DirectiveLine(row->name, *row, config) + end;
   return out;
+}
+
+bool SplitRedisWords(std::string_view line, std::vector<std::string>* words) {
+  std::string bytes;
+  std::vector<ArgumentSpan> spans;
+  if (!SplitInlineArguments(line, &bytes, &spans)) return false;
+  for (const ArgumentSpan& span : spans) words->push_back(bytes.substr(span.begin, span.length));
+  return true;
 }
 
 std::string RedisWord(std::string_view text) {

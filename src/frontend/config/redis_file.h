@@ -42,6 +42,12 @@ std::string RedisWord(std::string_view text);
 // *.toml, and one that says nothing, is in Kindred's.
 bool IsRedisConfig(std::string_view text, std::string_view file_name);
 
+// Appends the words of a line. False: the quotes are not balanced.
+bool SplitRedisWords(std::string_view line, std::vector<std::string>* words);
+
+// A setting that is no option, because its lines add up.
+inline constexpr std::string_view kRenameCommand = "rename-command";
+
 }  // namespace kindred
 
 #endif  // KINDRED_CONFIG_REDIS_FILE_H_

@@ -23,10 +23,8 @@ std::optional<std::string> RenamedCommands::WhyNot(const std::vector<RenamedComm
                                                    const CommandTable& commands) {
   RenamedCommands all(commands);
   for (const RenamedCommand& each : renamed) {
-    if (auto why = all.Add(each)) {
-      return fmt::format("rename-command {} {}: {}", each.name,
-                         each.renamed.empty() ? "\"\"" : each.renamed, *why);
-    }
+    // The new name may serve as a password.
+    if (auto why = all.Add(each)) return fmt::format("rename-command {}: {}", each.name, *why);
   }
   return std::nullopt;
 }

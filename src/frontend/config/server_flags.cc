@@ -1,5 +1,6 @@
 #include "config/server_flags.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "config/redis_file.h"
@@ -16,16 +17,21 @@ absl::Status InvalidFlag(const std::string& sentence) {
 
 bool IsFlag(const std::string& word) { return word.size() > 2 && word.starts_with("--"); }
 
-absl::Status BelongsToNone(const std::string& word) {
+// `after`: the option before it. The word may be a password, or the rest of one.
+absl::Status BelongsToNone(const std::string& word, std::string_view after) {
+  const OptionRow* row = FindOption(after);
+  if (after == "user" || after == kRenameCommand || (row != nullptr && IsPassword(*row))) {
+    return InvalidFlag(fmt::format("--{} takes one value: put it in quotes", after));
+  }
   return InvalidFlag(fmt::format("'{}' belongs to no option; `kindred server --help` lists all",
-                                 word.substr(0, 128)));
+                                 word.substr(0, std::min<size_t>(word.find_first_of(" ="), 128))));
 }
 
 // What a file would say of it as well, in the words of the command line.
 absl::Status CheckCount(const std::vector<std::string>& setting) {
   const OptionRow* row = FindOption(setting[0]);
   if (row == nullptr || TakesWords(*row) || setting.size() == 2) return absl::OkStatus();
-  if (setting.size() > 2) return BelongsToNone(setting[2]);
+  if (setting.size() > 2) return BelongsToNone(setting[2], setting[0]);
   return InvalidFlag(fmt::format("--{} needs a value; see `kindred server --help`", setting[0]));
 }
 
@@ -36,7 +42,8 @@ absl::StatusOr<ServerFlags> ParseServerFlags(std::span<const std::string> words)
   size_t at = 0;
   if (!words.empty() && !words[0].starts_with("--")) flags.config_file = words[at++];
   while (at < words.size()) {
-    if (!IsFlag(words[at])) return BelongsToNone(words[at]);
+    if (!IsFlag(words[at]))
+      return BelongsToNone(words[at], flags.settings.empty() ? "" : flags.settings.back()[0]);
     const std::string flag = words[at++].substr(2);
     const size_t equals = flag.find('=');
     std::vector<std::string> setting = {flag.substr(0, equals)};
@@ -48,7 +55,8 @@ absl::StatusOr<ServerFlags> ParseServerFlags(std::span<const std::string> words)
       if (absl::Status status = CheckCount(setting); !status.ok()) return status;
       flags.settings.push_back(std::move(setting));
     } else if (setting.size() != 2) {
-      return setting.size() < 2 ? InvalidFlag("--config needs a file") : BelongsToNone(setting[2]);
+      return setting.size() < 2 ? InvalidFlag("--config needs a file")
+                                : BelongsToNone(setting[2], setting[0]);
     } else {
       flags.config_file = setting[1];
     }

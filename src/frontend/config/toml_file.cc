@@ -8,6 +8,7 @@
 
 #include "absl/strings/ascii.h"
 #include "config/options.h"
+#include "config/redis_file.h"
 #include "fmt/format.h"
 
 namespace kindred {
@@ -115,6 +116,21 @@ void SpellBooleanAsRedis(TomlEntry* entry) {
   entry->value = entry->value == "true" ? "yes" : "no";
 }
 
+// Appends the words of `rename-command` as a line of Redis's has them. False: not only strings.
+bool AppendRenames(const toml::node& node, std::string* line) {
+  if (const toml::array* items = node.as_array()) {
+    return std::all_of(items->begin(), items->end(), [line](const toml::node& item) {
+      const toml::array* pair = item.as_array();
+      return (pair == nullptr || pair->size() == 2) && AppendRenames(item, line);
+    });
+  }
+  const auto* string = node.as_string();
+  if (string == nullptr) return false;
+  const std::string text = Unmasked(string->get());
+  line->append(HasText(text, " ") ? text : RedisWord(text)).push_back(' ');
+  return true;
+}
+
 // Reads the entry that begins at one line.
 class EntryReader {
  public:
@@ -176,6 +192,11 @@ class EntryReader {
       return "a string lacks its closing quote";
     }
     if (HasText(error.description(), "\xF4")) return "only strings may have other than ASCII text";
+    // The parser quotes what it has read.
+    const std::string_view line = SkipBlanks(lines_[0].text);
+    const OptionRow* row = FindOption(line.substr(0, line.find_first_of(" \t=")));
+    if (row != nullptr && IsPassword(*row))
+      return "the password is not a valid string: check its quotes and backslashes";
     return error.description();
   }
 
@@ -186,6 +207,8 @@ class EntryReader {
     if (only->first.empty()) return Error(kNoEntry);
     TomlEntry entry{first_, line_count, Unmasked(only->first.str()), "",
                     std::string(SkipBlanks(TextAt(node.source().end)))};
+    if (entry.name == kRenameCommand && !AppendRenames(node, &entry.value))
+      return Error("rename-command takes pairs of strings, as in [[\"FLUSHALL\", \"\"]]");
     const OptionRow* row = FindOption(entry.name);
     if (row == nullptr) return entry;
     if (!node.is_array()) {

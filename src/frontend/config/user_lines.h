@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "acl/secrets.h"
+#include "base/line_end.h"
 #include "config/config.h"
 #include "fmt/format.h"
 #include "store/files.h"
@@ -26,7 +27,10 @@ class UserLines : public Files {
     if (lines_.empty() || password.empty() || lines_.find("user default ") != std::string::npos) {
       return;
     }
-    lines_ += fmt::format("user default on #{} ~* &* +@all\n", PasswordDigest(password));
+    lines_ += fmt::format("user default on #{} ~* &* +@all", PasswordDigest(password));
+    if (const std::string_view bare = WithoutLineEnd(password); bare != password)
+      lines_ += " #" + PasswordDigest(bare);
+    lines_ += '\n';
   }
 
   bool any() const { return !lines_.empty(); }

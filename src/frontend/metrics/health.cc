@@ -6,18 +6,32 @@
 #include "request/redundancy.h"
 
 namespace kindred {
+namespace {
+
+constexpr char kCertificateExpired[] = "the TLS certificate of this node has expired";
+
+}  // namespace
 
 HealthFacts HealthFactsOf(Server& server, bool is_loading) {
   Shared& shared = server.shared();
-  return {shared.cluster().view(),        is_loading,
-          shared.cluster().stands_down(), shared.counters().returned_peers(),
-          server.loading().is_active(),   server.DefaultConsistency().read.IsLocalQuorum()};
+  const CertificateExpiry expiry = server.host().certificate_expiry();
+  const auto now_s = static_cast<int64_t>(server.host().WallUs() / 1'000'000);
+  const auto is_past = [now_s](int64_t end_s) { return end_s != 0 && end_s <= now_s; };
+  return {shared.cluster().view(),
+          is_loading,
+          shared.cluster().stands_down(),
+          shared.counters().returned_peers(),
+          server.loading().is_active(),
+          server.DefaultConsistency().read.IsLocalQuorum(),
+          is_past(expiry.server_s) || is_past(expiry.client_s),
+          is_past(expiry.server_s) && server.ports().plain == 0 && server.ports().cluster == 0};
 }
 
 std::vector<std::string> WhyNotServing(const HealthFacts& facts) {
   if (facts.is_loading) return {"this node is looking for its cluster"};
   if (facts.is_importing) return {"this node is importing the files of a Redis"};
   if (facts.stands_down) return {"this node is starting or stopping"};
+  if (facts.clients_need_it) return {kCertificateExpired};
   for (uint32_t vnode = 0; facts.reads_locally && vnode < facts.view->topology().vnode_count();
        ++vnode) {
     const ReplicaSet* const site = facts.view->LocalReplicasOf(vnode);
@@ -33,6 +47,8 @@ std::vector<std::string> WhyNotServing(const HealthFacts& facts) {
 std::vector<std::string> WhyNotReady(const HealthFacts& facts) {
   std::vector<std::string> reasons = WhyNotServing(facts);
   if (facts.is_loading || facts.stands_down) return reasons;
+  if (facts.has_expired_certificate && !facts.clients_need_it)
+    reasons.emplace_back(kCertificateExpired);
   const ClusterView& view = *facts.view;
   const auto add_members = [&](std::string_view trouble, const auto& has_it) {
     const auto count = std::ranges::count_if(view.members(), has_it);

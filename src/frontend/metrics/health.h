@@ -22,6 +22,8 @@ struct HealthFacts {
   size_t returned_peers = 0;   // See InfoCounters.
   bool is_importing = false;   // It loads the files of a Redis.
   bool reads_locally = false;  // Its `read-quorum` is LOCAL_QUORUM.
+  bool has_expired_certificate = false;
+  bool clients_need_it = false;  // It is the server's, and there is no port without TLS.
 };
 
 HealthFacts HealthFactsOf(Server& server, bool is_loading);

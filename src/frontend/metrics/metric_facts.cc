@@ -80,6 +80,7 @@ MetricFacts GatherMetrics(Server& server, const MeasureDisk& measure_disk, uint6
   facts.differing_keys = shared.counters().differing_keys();
   facts.primary_keys = GossipedKeys(shared);
   facts.last_backup_s = server.last_backup().unix_s();
+  facts.certificates = server.host().certificate_expiry();
   facts.is_ready = WhyNotReady(health).empty();
   return facts;
 }

@@ -59,6 +59,7 @@ struct MetricFacts {
   std::vector<PeerFacts> peers;  // The other members.
   Primary::StageTimes stages;
   SearchFacts search;
+  CertificateExpiry certificates;
   uint64_t siblings_added = 0;
   uint64_t differing_keys = 0;
   uint64_t primary_keys = 0;   // As of the last second.

@@ -269,6 +269,14 @@ void AddStorageMetrics(const MetricFacts& facts, Metrics& metrics) {
       .Add(facts.last_backup_s);
 }
 
+void AddTlsMetrics(const CertificateExpiry& expiry, Metrics& metrics) {
+  Series series = metrics.Gauge("tls_certificate_expiry_timestamp_seconds",
+                                "Unix time at which a certificate in use expires.");
+  if (expiry.server_s != 0) series.Add(expiry.server_s, {{"certificate", "server"}});
+  if (expiry.client_s != 0) series.Add(expiry.client_s, {{"certificate", "client"}});
+  if (expiry.ca_s != 0) series.Add(expiry.ca_s, {{"certificate", "ca"}});
+}
+
 void AddSearchMetrics(const SearchFacts& search, Metrics& metrics) {
   const auto labels_of = [](const SearchFacts::Index& index) -> Labels {
     return {{"index", index.name}, {"db", std::to_string(index.db)}};
@@ -329,6 +337,7 @@ std::string MetricsText(const MetricFacts& facts) {
   AddRepairMetrics(facts, metrics);
   AddStorageMetrics(facts, metrics);
   AddSearchMetrics(facts.search, metrics);
+  AddTlsMetrics(facts.certificates, metrics);
   AddProcessMetrics(facts.info, metrics);
   return metrics.Text();
 }

@@ -40,6 +40,7 @@ class IncomingLink final : private TcpStream::Owner {
   bool over(uint64_t steady_ms) const { return over_ || steady_ms >= deadline_ms_; }
   const std::string& why() const { return why_; }
   const std::string& name() const { return name_; }
+  const NodeInfo* caller() const { return handshake_.caller(); }
 
  private:
   void OnBytes(std::string_view bytes) override;

@@ -192,7 +192,10 @@ void Loop::OnLinkUp(Peer peer, const DialedLink::Target& target) {
   TellOfFirstLink(peer, true);
   node_.OnLinkUp(peer, now_ms());
   if (target.node_id.empty()) {
-    if (seeds_ != nullptr) seeds_->OnUp(target.host, target.port);
+    if (seeds_ != nullptr) {
+      seeds_->OnUp(target.host, target.port, peer);
+      node_.seeker().SetList(seeds_->list());
+    }
     node_.OnSeedUp(peer, now_ms());
   }
   OnInput();

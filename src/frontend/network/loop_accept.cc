@@ -140,6 +140,10 @@ void Loop::DropOldArrivals() {
   std::erase_if(incoming_, [this](const std::unique_ptr<IncomingLink>& link) {
     if (!link->over(uv_now(&uv_))) return false;
     if (!link->why().empty()) TellRefusal(*link);
+    const bool seeks = seeds_ != nullptr && node_.seeker().state() == Seeker::State::kSeeking;
+    if (const NodeInfo* caller = link->caller();
+        caller != nullptr && seeks && seeds_->OnCalled(*caller))
+      node_.seeker().OnCalled(caller->id, now_ms());
     return true;
   });
 }
@@ -177,7 +181,7 @@ void Loop::TellHttp(const std::string& address) {
 }
 
 void Loop::BeginSearch(Seeds::Settings settings, bool seeks) {
-  node_.seeker().Begin(seeks);
+  node_.seeker().Begin(seeks, settings.listen_ms);
   if (settings.join.empty()) return;
   seeds_ = std::make_unique<Seeds>(
       &uv_, std::move(settings),
@@ -195,7 +199,7 @@ bool Loop::OnSeedDown(const DialedLink::Target& target, const std::string& why, 
 void Loop::TickSearch() {
   Seeker& seeker = node_.seeker();
   if (uv_now(&uv_) >= search_from_ms_) seeds_->OnTick(uv_now(&uv_));
-  seeker.SetNodes(seeds_->nodes());
+  seeker.SetList(seeds_->list());
   Search now{seeker.state(), seeker.trouble(), seeds_->Report(), seeds_->nodes(),
              seeker.may_be_member()};
   if (now.state == Seeker::State::kSeeking) {

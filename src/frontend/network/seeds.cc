@@ -13,6 +13,13 @@ namespace kindred {
 namespace {
 
 constexpr uint64_t kLookUpEveryMs = 1000;
+constexpr size_t kCallersMax = 16;
+constexpr size_t kHostBytesMax = 255;
+
+bool IsPlausibleHost(const std::string& host) {
+  return !host.empty() && host.size() <= kHostBytesMax &&
+         std::ranges::all_of(host, [](char c) { return c > ' ' && c <= '~'; });
+}
 
 std::string HostOf(const sockaddr* address) {
   char text[INET6_ADDRSTRLEN] = "";
@@ -52,12 +59,34 @@ struct Seeds::Lookup {
 
 Seeds::Seeds(uv_loop_t* loop, Settings settings, Dial dial)
     : loop_(loop), settings_(std::move(settings)), dial_(std::move(dial)) {
-  for (const PeerAddress& each : settings_.join) {
-    const bool is_v6 = each.host.find(':') != std::string::npos;
-    Name name{each.host, each.port};
-    name.text = fmt::format("{}{}{}:{}", is_v6 ? "[" : "", each.host, is_v6 ? "]" : "", each.port);
-    names_.push_back(std::move(name));
+  for (const PeerAddress& each : settings_.join) AddName(each.host, each.port, /*is_caller=*/false);
+}
+
+void Seeds::AddName(const std::string& host, uint16_t port, bool is_caller) {
+  const bool is_v6 = host.find(':') != std::string::npos;
+  Name name{host, port};
+  name.text = fmt::format("{}{}{}:{}", is_v6 ? "[" : "", host, is_v6 ? "]" : "", port);
+  name.is_caller = is_caller;
+  names_.push_back(std::move(name));
+}
+
+bool Seeds::OnCalled(const NodeInfo& caller) {
+  const auto known = std::ranges::find_if(names_, [&](const Name& name) {
+    return name.host == caller.host && name.port == caller.peer_port;
+  });
+  if (known != names_.end()) {
+    return std::ranges::none_of(known->addresses,
+                                [this](const Address& each) { return places_.at(each).refused; });
   }
+  if (names_.size() >= settings_.join.size() + kCallersMax || !IsPlausibleHost(caller.host))
+    return false;
+  AddName(caller.host, caller.peer_port, /*is_caller=*/true);
+  Log(LogLevel::kNotice,
+      "the node at {} expects a member of its cluster at this address: it is asked before a new "
+      "cluster is created",
+      names_.back().text);
+  LookUp(names_.size() - 1);
+  return true;
 }
 
 Seeds::~Seeds() {
@@ -118,25 +147,33 @@ void Seeds::OnFound(size_t index, int error, const addrinfo* found) {
     has_v4 = has_v4 || each->ai_family == AF_INET;
   }
   for (const addrinfo* each = found; each != nullptr; each = each->ai_next) {
-    if ((has_v4 && each->ai_family != AF_INET) || IsOwn(name, each->ai_addr)) continue;
+    if (has_v4 && each->ai_family != AF_INET) continue;
+    if (IsOwn(name, each->ai_addr)) {
+      names_self_ = names_self_ || !name.is_caller;
+      continue;
+    }
     const Address address{HostOf(each->ai_addr), name.port};
     name.addresses.push_back(address);
     Place& place = places_[address];
+    place.is_listed = place.is_listed || !name.is_caller;
     place.is_dialed = place.is_dialed || dial_(address.first, address.second);
   }
 }
 
-void Seeds::OnUp(const std::string& host, uint16_t port) {
+void Seeds::OnUp(const std::string& host, uint16_t port, Peer peer) {
   Place& place = places_[{host, port}];
   place.trouble = "it answers";
+  place.peer = peer;
   place.refused = false;
 }
 
 void Seeds::OnDown(const std::string& host, uint16_t port, const std::string& why, bool refused) {
   Place& place = places_[{host, port}];
   place.trouble = why;
+  const bool is_self = why.find(kDialedItself) != std::string::npos;
+  names_self_ = names_self_ || (is_self && place.is_listed);
   // Behind an address that several nodes share there may be another one the next time.
-  place.refused = refused && why.find(kDialedItself) == std::string::npos;
+  place.refused = refused && !is_self;
   if (place.told.insert(why).second) {
     Log(LogLevel::kNotice, "no link to {}: {}", NameOf({host, port}), why);
   }
@@ -155,6 +192,7 @@ size_t Seeds::nodes() const {
   std::set<Address> others;
   size_t unknown = 0;
   for (const Name& name : names_) {
+    if (name.is_caller) continue;
     if (!name.looked_up) return 0;
     if (!name.trouble.empty() && name.addresses.empty()) ++unknown;
     others.insert(name.addresses.begin(), name.addresses.end());
@@ -162,10 +200,26 @@ size_t Seeds::nodes() const {
   return std::max(1 + others.size() + unknown, settings_.nodes_min);
 }
 
+// A seed may call by another of its addresses.
+SeedList Seeds::list() const {
+  SeedList list{nodes(), names_self_, settings_.needs_all};
+  for (const auto& [address, place] : places_) {
+    if (!place.is_listed) list.callers.insert(place.peer);
+  }
+  for (const auto& [address, place] : places_) {
+    if (place.is_listed) list.callers.erase(place.peer);
+  }
+  return list;
+}
+
 bool Seeds::refused() const {
-  const auto is_known = [](const Name& name) { return name.looked_up && name.trouble.empty(); };
-  return !places_.empty() && std::ranges::all_of(names_, is_known) &&
-         std::ranges::all_of(places_, [](const auto& each) { return each.second.refused; });
+  const auto is_known = [](const Name& name) {
+    return name.is_caller || (name.looked_up && name.trouble.empty());
+  };
+  const auto is_listed = [](const auto& each) { return each.second.is_listed; };
+  const auto may_accept = [&](const auto& each) { return is_listed(each) && !each.second.refused; };
+  return std::ranges::any_of(places_, is_listed) && std::ranges::all_of(names_, is_known) &&
+         std::ranges::none_of(places_, may_accept);
 }
 
 std::string Seeds::Report() const {

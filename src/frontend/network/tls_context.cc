@@ -5,6 +5,8 @@
 
 #include <algorithm>
 #include <cstring>
+#include <ctime>
+#include <filesystem>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -13,7 +15,10 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_split.h"
 #include "base/check.h"
+#include "base/hash.h"
+#include "base/line_end.h"
 #include "fmt/format.h"
+#include "system/whole_file.h"
 
 namespace kindred {
 namespace {
@@ -151,6 +156,50 @@ absl::StatusOr<NewContext> MakeContext(const TlsSettings& settings, bool dials) 
   return made;
 }
 
+// By content, because a renewal may swap a symbolic link and keep the times and sizes.
+uint64_t HashOfFiles(const TlsSettings& settings) {
+  namespace fs = std::filesystem;
+  std::vector<std::string> paths = {settings.cert_file, settings.key_file,
+                                    settings.client_cert_file, settings.client_key_file,
+                                    settings.ca_cert_file};
+  std::error_code error;
+  for (fs::directory_iterator each(settings.ca_cert_dir, error), end; !error && each != end;
+       each.increment(error))
+    paths.push_back(each->path().string());
+  uint64_t hash = 0;
+  for (const std::string& path : paths) {
+    // A pipe can be read only once.
+    if (fs::is_regular_file(path, error))
+      hash += Hash64(path + ReadWholeFile(path).value_or(""), 0);
+  }
+  return hash;
+}
+
+int64_t NotAfter(const X509* certificate) {
+  std::tm time{};
+  if (certificate == nullptr || ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &time) != 1)
+    return 0;
+  return timegm(&time);
+}
+
+// REQUIRES: no connection uses them yet. `dialing` may be null.
+CertificateExpiry ExpiryOfCertificates(SSL_CTX* context, const SSL_CTX* dialing) {
+  CertificateExpiry expiry;
+  expiry.server_s = NotAfter(SSL_CTX_get0_certificate(context));
+  if (dialing != nullptr) expiry.client_s = NotAfter(SSL_CTX_get0_certificate(dialing));
+  const auto note_ca = [&expiry](const X509* certificate) {
+    const int64_t end_s = NotAfter(certificate);
+    if (end_s != 0 && (expiry.ca_s == 0 || end_s < expiry.ca_s)) expiry.ca_s = end_s;
+  };
+  STACK_OF(X509)* chain = nullptr;
+  SSL_CTX_get0_chain_certs(context, &chain);
+  for (int i = 0; i < sk_X509_num(chain); ++i) note_ca(sk_X509_value(chain, i));
+  const auto* trusted = X509_STORE_get0_objects(SSL_CTX_get_cert_store(context));
+  for (int i = 0; i < sk_X509_OBJECT_num(trusted); ++i)
+    note_ca(X509_OBJECT_get0_X509(sk_X509_OBJECT_value(trusted, i)));
+  return expiry;
+}
+
 void MakePeer(SSL* ssl) {
   SSL_set_verify(ssl, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
   SSL_set_options(ssl, SSL_OP_NO_TICKET);
@@ -164,10 +213,10 @@ TlsSettings TlsSettingsOf(const Config& config) {
   TlsSettings settings;
   settings.cert_file = config.GetText("tls-cert-file");
   settings.key_file = config.GetText("tls-key-file");
-  settings.key_file_pass = config.GetText("tls-key-file-pass");
+  settings.key_file_pass = WithoutLineEnd(config.GetText("tls-key-file-pass"));
   settings.client_cert_file = config.GetText("tls-client-cert-file");
   settings.client_key_file = config.GetText("tls-client-key-file");
-  settings.client_key_file_pass = config.GetText("tls-client-key-file-pass");
+  settings.client_key_file_pass = WithoutLineEnd(config.GetText("tls-client-key-file-pass"));
   settings.ca_cert_file = config.GetText("tls-ca-cert-file");
   settings.ca_cert_dir = config.GetText("tls-ca-cert-dir");
   const std::string& auth = config.GetText("tls-auth-clients");
@@ -188,6 +237,8 @@ TlsContext::~TlsContext() {
 }
 
 absl::Status TlsContext::Configure(const TlsSettings& settings) {
+  // First, so that a file that changes while it is loaded is loaded again.
+  const uint64_t files_hash = HashOfFiles(settings);
   ERR_clear_error();
   auto made = MakeContext(settings, /*dials=*/false);
   if (!made.ok()) return made.status();
@@ -197,9 +248,22 @@ absl::Status TlsContext::Configure(const TlsSettings& settings) {
     dialing = MakeContext(settings, /*dials=*/true);
   if (!dialing.ok()) return dialing.status();
   std::lock_guard lock(mutex_);
+  files_hash_ = files_hash;
+  expiry_ = ExpiryOfCertificates(made->get(), dialing->get());
   SSL_CTX_free(std::exchange(context_, made->release()));
   SSL_CTX_free(std::exchange(dialing_context_, dialing->release()));
   return absl::OkStatus();
+}
+
+bool TlsContext::HaveFilesChanged(const TlsSettings& settings) const {
+  const uint64_t files_hash = HashOfFiles(settings);
+  std::lock_guard lock(mutex_);
+  return files_hash != files_hash_;
+}
+
+CertificateExpiry TlsContext::expiry() const {
+  std::lock_guard lock(mutex_);
+  return expiry_;
 }
 
 ssl_st* TlsContext::New(bool dials) const {

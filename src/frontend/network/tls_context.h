@@ -17,6 +17,7 @@
 
 #include "absl/status/status.h"
 #include "config/config.h"
+#include "config/host.h"
 #include "network/tls_session.h"
 
 struct ssl_ctx_st;
@@ -55,6 +56,9 @@ class TlsContext {
   // Reads the files. InvalidArgument with one sentence that names the option; then all stays as it
   // was.
   absl::Status Configure(const TlsSettings& settings);
+  // Whether the files hold something else than what is in use. Reads them.
+  bool HaveFilesChanged(const TlsSettings& settings) const;
+  CertificateExpiry expiry() const;
 
   // For a client that connects, a peer that connects, and a peer that is dialed.
   // REQUIRES: Configure has succeeded once
@@ -72,6 +76,8 @@ class TlsContext {
   mutable std::mutex mutex_;
   ssl_ctx_st* context_ = nullptr;          // guarded by mutex_
   ssl_ctx_st* dialing_context_ = nullptr;  // likewise; null: the same
+  uint64_t files_hash_ = 0;                // likewise
+  CertificateExpiry expiry_;               // likewise
 };
 
 }  // namespace kindred

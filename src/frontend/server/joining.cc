@@ -64,9 +64,10 @@ void JoinCluster(Session& session, const std::string& member, const std::string&
     return refuse("that is this node itself: name a member of the cluster to join");
   }
   if (const int64_t keys = CountKeys(shared); keys > 0) {
-    return refuse(fmt::format(
-        "this node holds {} keys, and only an empty one can join others: FLUSHALL empties it",
-        keys));
+    return refuse(
+        fmt::format("this node holds {} keys, and only an empty one can join others: let them join "
+                    "this node, or back it up before you empty it",
+                    keys));
   }
   server.host().Join(member, gone);
   reply.Simple("OK");

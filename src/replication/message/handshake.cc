@@ -11,6 +11,8 @@ namespace {
 
 constexpr std::string_view kDialer = "dialer";
 constexpr std::string_view kAccepter = "accepter";
+// The accepter recognizes these words, which every release sends.
+constexpr std::string_view kExpectedAnother = "the dialer expected node";
 constexpr size_t kClusterIdBytes = 32;
 constexpr size_t kSentenceBytesMax = 400;
 
@@ -140,11 +142,15 @@ void Handshake::Conclude(std::string refusal) {
 void Handshake::Remember(std::string_view body) { ByteWriter(&transcript_).Bytes(body); }
 
 std::string Handshake::ProofOf(std::string_view role) const {
-  if (settings_.secret.empty()) return {};
+  return ProofBy(settings_.secret, role);
+}
+
+std::string Handshake::ProofBy(std::string_view secret, std::string_view role) const {
+  if (secret.empty()) return {};
   std::string text;
   ByteWriter(&text).Bytes(role);
   text += transcript_;
-  return settings_.hmac(settings_.secret, text);
+  return settings_.hmac(secret, text);
 }
 
 std::optional<std::string> Handshake::Doubt(std::string_view role, std::string_view proof) const {
@@ -152,6 +158,8 @@ std::optional<std::string> Handshake::Doubt(std::string_view role, std::string_v
   if (proof.empty() && !settings_.secret.empty()) return OnlyOneSecret(us, role);
   if (!proof.empty() && settings_.secret.empty()) return OnlyOneSecret(role, us);
   if (SameProof(proof, ProofOf(role))) return std::nullopt;
+  const std::string& secondary = settings_.secondary_secret;
+  if (!secondary.empty() && SameProof(proof, ProofBy(secondary, role))) return std::nullopt;
   return fmt::format(
       "the proof of the {} is wrong: the two nodes have different cluster secrets, give all nodes "
       "the same cluster-secret-file",
@@ -191,7 +199,7 @@ void DialerHandshake::OnWelcome(std::string_view body, std::string* out) {
   }
   if (!TakeVersion(welcome.nonce, out)) return;
   if (!link_.node_id.empty() && welcome.node_id != link_.node_id) {
-    return Refuse(fmt::format("the dialer expected node {} at this address, and found {}",
+    return Refuse(fmt::format("{} {} at this address, and found {}", kExpectedAnother,
                               link_.node_id, Tame(welcome.node_id)),
                   out);
   }
@@ -231,6 +239,10 @@ HandshakeState AccepterHandshake::OnBytes(std::string_view bytes, std::string* o
     }
   }
   return state_;
+}
+
+const NodeInfo* AccepterHandshake::caller() const {
+  return greeted_ && refusal().find(kExpectedAnother) != std::string::npos ? &hello_.node : nullptr;
 }
 
 void AccepterHandshake::OnHello(std::string_view body, std::string* out) {

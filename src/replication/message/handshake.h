@@ -43,9 +43,10 @@ using Hmac = std::function<std::string(std::string_view key, std::string_view te
 struct HandshakeSettings {
   std::string cluster_id;  // 32 hex digits; empty while the node does not know it
   NodeInfo self;
-  uint64_t actor = 0;  // this life of the node
-  std::string secret;  // empty: the cluster has none
-  Hmac hmac;           // used only where there is a secret
+  uint64_t actor = 0;            // this life of the node
+  std::string secret;            // empty: the cluster has none
+  std::string secondary_secret;  // also accepted, during a rotation; never used for a proof
+  Hmac hmac;                     // used only where there is a secret
   uint16_t version = kHandshakeVersion;
   uint8_t message_version = kMessageVersion;
   uint8_t oldest_message_version = kOldestMessageVersion;  // of the other side
@@ -108,6 +109,8 @@ class Handshake {
   HandshakeState state_ = HandshakeState::kOpening;
 
  private:
+  std::string ProofBy(std::string_view secret, std::string_view role) const;
+
   std::string transcript_;  // what the proofs cover
   std::string refusal_;
   uint8_t peer_version_ = 0;
@@ -149,6 +152,8 @@ class AccepterHandshake : public Handshake {
 
   // Who dialed. REQUIRES: state() is kReady; before that nothing of it has been proven
   const LinkHello& peer() const { return hello_; }
+  // The dialer, unproven, if it has hung up because it expected another node here. Else null.
+  const NodeInfo* caller() const;
 
  private:
   void OnHello(std::string_view body, std::string* out);

@@ -68,7 +68,7 @@ struct FoundAsk {
 struct FoundTell {
   uint64_t ballot = 0;  // of the ask
   // It looks for none: `topology` is its own. The rest is nothing, but `accepted` is 1 if the
-  // node has survived a forced recovery.
+  // node is a cluster even when alone: by its option `join`, or after a forced recovery.
   bool is_member = false;
   uint64_t promised = 0;  // the highest ballot that the node has promised, or accepted
   uint64_t accepted = 0;  // the ballot of the topology that it has accepted; 0: none

@@ -48,8 +48,9 @@ absl::Status Explain(const std::string& dir, const rocksdb::Status& status) {
     return Refuse(fmt::format("the data directory {} cannot be written to: {}", dir, text));
   }
   const std::string sentence = fmt::format(
-      "the data directory {} cannot be read: {}; restore it, or start with an empty one", dir,
-      text);
+      "the data directory {} cannot be read: {}; keep its files, and restore it or start with an "
+      "empty one",
+      dir, text);
   const bool is_damaged = status.IsCorruption() && !Contains(text, "Too many open files");
   return is_damaged ? absl::DataLossError(sentence) : Refuse(sentence);
 }
@@ -104,10 +105,10 @@ absl::Status CheckNothingForeign(const std::string& dir, const std::string& expe
   for (const fs::directory_entry& entry : fs::directory_iterator(dir, error)) {
     std::string name = entry.path().filename().string();
     if (EndsWith(name, ".sst") || EndsWith(name, ".blob") || EndsWith(name, ".log")) {
-      return Refuse(
-          fmt::format("the data directory {} has {} but lost its file CURRENT; restore "
-                      "it, or start with an empty one",
-                      dir, name));
+      return Refuse(fmt::format(
+          "the data directory {} has {} but lost its file CURRENT; keep its files, and restore "
+          "it or start with an empty one",
+          dir, name));
     }
     bool left_by_a_start = name == "LOCK" || name == "IDENTITY" || name == "lost+found" ||
                            name == kReserveName || name == kImportMarkerName ||

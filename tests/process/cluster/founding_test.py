@@ -1,5 +1,6 @@
 """Nodes that find each other: the same --join for all, whenever each of them is started."""
 
+import itertools
 import os
 import random
 import shutil
@@ -11,6 +12,7 @@ from unittest import SkipTest
 from kindred import (Cluster, ReplyError, Server, free_port, info, run, run_binary, wait_until)
 
 RANDOM = random.Random()
+SMALL = ("--threads", 1, "--vnodes", 64)
 
 
 def join_all(cluster):
@@ -94,7 +96,7 @@ def test_a_node_that_is_killed_meanwhile_is_no_harm(directory):
     expect_one_cluster(cluster)
 
 
-def test_a_list_of_this_node_alone_founds_at_once(directory):
+def test_a_list_of_this_node_alone_founds_a_cluster(directory):
     server = Server(os.path.join(directory, "one"), free_port())
     server.start("--join", f"localhost:{server.peer_port}").wait_ready()
     assert info(server, "kindred")["nodes"] == "1"
@@ -105,6 +107,112 @@ def test_a_list_of_this_node_alone_founds_at_once(directory):
     for other in others:
         other.wait_ready(60.0)
     wait_until(lambda: info(server, "kindred")["nodes_alive"] == "4", what="all are in")
+
+
+def as_pods(cluster, size):
+    """The options that the Helm chart gives to so many nodes."""
+    return "--join", ",".join(f"127.0.0.1:{server.peer_port}" for server in cluster[:size]), "--join-quorum", "all"
+
+
+def expect_members(servers, count):
+    """They are one cluster, in which the key was counted up so often before."""
+    for server in servers:
+        server.wait_ready(60.0)
+    wanted = {"nodes": str(len(servers)), "nodes_alive": str(len(servers)), "moving": "0", "filling": "0"}
+    wait_until(lambda: all(wanted.items() <= info(server, "kindred").items() for server in servers), 30.0,
+               "they are one cluster")
+    with servers[-1].client() as client:
+        assert client("incr", "n") == count + 1
+
+
+def test_one_node_restarts_with_its_keys_and_grows(directory):
+    cluster = Cluster(directory, options=(*SMALL, "--join-delay-ms", 0))
+    for count in range(2):
+        expect_members([cluster[0].start(*as_pods(cluster, 1))], count)
+        cluster[0].kill()
+    for server in in_any_order(cluster):
+        server.start(*as_pods(cluster, 3))
+    expect_members(cluster, 2)
+
+
+def test_every_size_survives_restarts_and_new_nodes_wait_for_the_old_one(directory):
+    cluster = Cluster(directory, options=SMALL)
+    first, counts = cluster[0], itertools.count()
+
+    def start(servers, size):
+        for server in in_any_order(servers):
+            if server.process is not None:
+                server.stop()
+            server.start(*as_pods(cluster, size))
+        expect_members(cluster[:size], next(counts))
+
+    def shrink_to(size):
+        gone = cluster[size]
+        done = run_binary("leave", f"127.0.0.1:{first.port}", info(gone, "kindred")["node_id"], seconds=60.0)
+        assert done[0] == 0, done
+        gone.stop()
+        shutil.rmtree(gone.directory)
+
+    start(cluster, 3)
+    shrink_to(2)
+    start(cluster[:2], 2)
+    shrink_to(1)
+    start(cluster[1:], 3)  # the first runs on
+    for size in (2, 1):
+        shrink_to(size)
+    first.stop()
+    expect_members([first.start(*as_pods(cluster, 3))], next(counts))  # the others do not come
+    first.stop()
+    for server in cluster[1:]:
+        server.start(*as_pods(cluster, 3))
+    time.sleep(7)  # two of three would have founded by now
+    assert not any("created a cluster" in server.log_text().rpartition(" is new")[2] for server in cluster[1:])
+    start([first], 3)
+    for size in (2, 1):
+        shrink_to(size)
+    with first.client() as client:
+        client("flushall")
+    first.stop()
+    counts = itertools.count()
+    start(cluster, 3)
+
+
+def test_a_listed_node_with_keys_does_not_serve_beside_another_cluster(directory):
+    cluster = Cluster(directory, nodes=2, options=SMALL)
+    for server in cluster:
+        expect_members([server.start()], 0)
+    cluster[1].stop()
+    assert cluster[1].start(*as_pods(cluster, 2)).process.wait(20) == 1
+    assert "may be their only copy" in cluster[1].log_text()
+
+
+def replace_the_seeds(directory, zones):
+    """The nodes of zone a are all the seeds, and lose their disks together."""
+    cluster = Cluster(directory, nodes=len(zones), options=SMALL)
+    for server, zone in zip(cluster, zones):
+        server.options += ["--zone", zone]
+    expect_members(cluster.start(), 0)
+    assert run_binary("rebalance", f"127.0.0.1:{cluster[0].port}", seconds=60.0)[0] == 0
+    seeds = cluster[:zones.count("a")]
+    for server in seeds:
+        server.kill()
+        shutil.rmtree(server.directory)
+    for server in seeds:
+        server.start(*as_pods(cluster, len(seeds))[:2])
+    expect_members(cluster[::-1], 1)
+
+
+def test_the_only_seed_comes_back_empty_and_founds_no_second_cluster(directory):
+    replace_the_seeds(directory, "abc")
+
+
+def test_three_empty_seeds_of_seven_nodes_found_no_second_cluster(directory):
+    replace_the_seeds(directory, "aaabbcc")
+
+
+def test_nine_pods_found_one_cluster(directory):
+    cluster = Cluster(directory, nodes=9, options=SMALL)
+    expect_members([server.start(*as_pods(cluster, 9)) for server in cluster], 0)
 
 
 def test_a_node_that_finds_nobody_says_why_and_ends(directory):

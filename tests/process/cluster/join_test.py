@@ -61,7 +61,7 @@ def test_a_running_node_joins(directory):
     first, second = start_alone(directory, "a"), start_alone(directory, "b")
     fill(first)
     fill(second)
-    assert "FLUSHALL empties it" in refused("join", at(second), at(first))
+    assert "back it up before you empty it" in refused("join", at(second), at(first))
     empty(second)
     assert "cannot connect to" in refused("join", at(second), f"127.0.0.1:{free_port()}")
     assert "this node itself" in refused("join", at(second), at(second))

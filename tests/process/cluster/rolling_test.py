@@ -4,6 +4,7 @@ at a node that is leaving the cluster."""
 import collections
 import contextlib
 import itertools
+import pathlib
 import threading
 
 from kindred import Client, Cluster, SLOWNESS, info, run, run_binary, wait_until
@@ -70,20 +71,37 @@ def failures_of(writers):
     return collections.Counter(failure for writer in writers for failure in writer.failures)
 
 
-def test_a_rolling_restart_fails_no_request(directory):
-    cluster = Cluster(directory, options=OPTIONS).start()
+def roll(cluster, name, *options):
     for turn, server in enumerate(cluster):
         others = [other for other in cluster if other is not server]
-        writers = [Writer(others[number % 2], f"{turn}.{number}") for number in range(4)]
+        writers = [Writer(others[number % 2], f"{name}{turn}.{number}") for number in range(4)]
         let_work(writers)
         assert server.stop() == 0
         let_work(writers)
-        server.start().wait_ready()
+        server.start(*options).wait_ready()
         cluster.wait_ready()
         let_work(writers, 15)
         failures = failures_of(writers)
         assert not failures, failures
         assert not any(writer.is_closed for writer in writers)
+
+
+def test_a_rolling_restart_fails_no_request(directory):
+    roll(Cluster(directory, options=OPTIONS).start(), "")
+
+
+def test_the_cluster_secret_is_rotated_without_a_failed_request(directory):
+    old, new = f"{directory}/old", f"{directory}/new"
+    for file in (old, new):
+        pathlib.Path(file).write_text(f"the secret in\n{file}\n")
+    cluster = Cluster(directory, options=(*OPTIONS, "--cluster-secret-file", old)).start()
+    roll(cluster, "a", "--cluster-secret-secondary-file", new)
+    roll(cluster, "b", "--cluster-secret-file", new, "--cluster-secret-secondary-file", old)
+    roll(cluster, "c", "--cluster-secret-file", new)
+    assert not any("different cluster secrets" in server.log_text() for server in cluster)
+    cluster[0].stop()
+    cluster[0].start()
+    wait_until(lambda: "different cluster secrets" in cluster[0].log_text(), what="the old secret is refused")
 
 
 def test_no_request_fails_while_a_node_leaves(directory):

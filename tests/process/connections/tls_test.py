@@ -45,14 +45,14 @@ class Authority:
     def file(self, name):
         return os.path.join(self.path, name)
 
-    def sign(self, name, purpose=None):
+    def sign(self, name, purpose=None, days=2):
         self.serial += 1
         openssl("req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
                 "-keyout", self.file(name + ".key"), "-out", self.file(name + ".csr"), "-subj",
                 f"/CN={name}", *(["-addext", f"extendedKeyUsage={purpose}"] if purpose else []))
         openssl("x509", "-req", "-copy_extensions", "copy",
                 "-in", self.file(name + ".csr"), "-CA", self.cert, "-CAkey",
-                self.file("ca.key"), "-set_serial", str(self.serial), "-days", "2", "-out",
+                self.file("ca.key"), "-set_serial", str(self.serial), "-days", str(days), "-out",
                 self.file(name + ".crt"))
         return self.file(name + ".crt"), self.file(name + ".key")
 

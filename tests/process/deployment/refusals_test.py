@@ -142,7 +142,7 @@ def test_a_node_with_keys_of_its_own_joins_no_other(directory):
     assert alone.stop() == 0
     alone.start("--join", f"127.0.0.1:{server.peer_port}")
     assert alone.process.wait(20.0) == 1
-    expect(alone.log_text(), "holds keys of its own", "join with an empty directory")
+    expect(alone.log_text(), "holds keys of its own", "start it without join")
     alone.start().wait_ready()
     with alone.client() as client:
         assert client("get", "k") == b"v"

@@ -84,7 +84,8 @@ def test_the_dashboard_has_data_and_a_killed_node_fires_node_down(directory):
         # The rule tests make up their series, so they would not notice a misspelled metric.
         served = Scrape(cluster[0]).text
         for name in re.findall(r"kindred_\w+", (CONF / "alerts.yml").read_text()):
-            assert re.search(rf"^{name}\b", served, re.MULTILINE), name
+            prefix = "# TYPE " if name.startswith("kindred_tls_") else ""  # no series without TLS
+            assert re.search(rf"^{prefix}{name}\b", served, re.MULTILINE), name
 
         def firing():
             return [alert for alert in api("alerts")["alerts"] if alert["state"] == "firing"]

@@ -51,5 +51,11 @@ TEST_F(ResourceLimitsTest, AContainerOfVersionOneHasItsGroupAtTheRoot) {
   EXPECT_EQ(MemoryLimit(1000, root_.path()), 300u);
 }
 
+TEST(DefaultThreads, AreBoundedByCoresAndByMemory) {
+  EXPECT_EQ(DefaultThreads(96, uint64_t{64} << 30), 96u);
+  EXPECT_EQ(DefaultThreads(96, 512 << 20), 4u);
+  EXPECT_EQ(DefaultThreads(96, 100 << 20), 1u);
+}
+
 }  // namespace
 }  // namespace kindred

@@ -277,6 +277,23 @@ TEST_F(BootTest, WhoJoinsOthersBringsNothingAlong) {
   }
 }
 
+TEST_F(BootTest, AFoundingVoteIsKeptOnlyUntilItsClusterIsForgotten) {
+  const Identity first = Started().identity;
+  Batch batch;
+  batch.Put(Column::kMeta, kFoundingVoteKey, "vote");
+  store_.Commit(std::move(batch));
+  const auto keeps_vote = [this] {
+    store_.Sync();
+    EXPECT_TRUE(ForgetOwnCluster(store_, Started().identity));
+    store_.Sync();
+    std::string vote;
+    return store_.Load(Column::kMeta, kFoundingVoteKey, &vote) == Found::kFound;
+  };
+  EXPECT_TRUE(keeps_vote());
+  store_.Commit(TopologyBatch(*PlanWeight(first.topology, first.self.id, 2)));
+  EXPECT_FALSE(keeps_vote());
+}
+
 TEST_F(BootTest, WhoHoldsKeysOrIsAMemberForgetsNothing) {
   EXPECT_FALSE(ForgetOwnCluster(store_, Started().identity));  // it is new
   Batch batch;

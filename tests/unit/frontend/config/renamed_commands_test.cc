@@ -44,9 +44,9 @@ TEST_F(RenamedCommandsTest, MayChangePlaces) {
 
 TEST_F(RenamedCommandsTest, WhatCannotBeIsRefusedAtTheStart) {
   EXPECT_EQ(WhyNot("rename-command foo x\n"),
-            "rename-command foo x: No such command in rename-command");
+            "rename-command foo: No such command in rename-command");
   EXPECT_EQ(WhyNot("rename-command get set\n"),
-            "rename-command get set: Target command name already exists");
+            "rename-command get: Target command name already exists");
 }
 
 TEST_F(RenamedCommandsTest, UsersOfTheFileAreThoseOfTheServer) {

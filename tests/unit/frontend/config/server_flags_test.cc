@@ -54,5 +54,39 @@ TEST(ServerFlags, WhatBelongsToNoneIsRefused) {
   EXPECT_EQ(Refusal({"--prot", "1"}), "unknown option 'prot' (did you mean 'port'?)");
 }
 
+TEST(ServerFlags, NoRefusalShowsAPassword) {
+  const std::vector<std::vector<std::string>> mistakes = {
+      {"--requirepass=sesame\nsesame"},      {"--requirepass=\n"},
+      {"--masterauth", "sesame\rx"},         {"--tls-key-file-pass", "open", "sesame"},
+      {"--requirepass=open", "sesame"},      {"--requirepass sesame"},
+      {"--port", "1", "requirepass=sesame"}, {"--port", "1 --requirepass sesame"},
+      {"--user=alice", ">sesame"},           {"--join", "redis://:sesame@host:1"}};
+  for (const auto& words : mistakes) {
+    EXPECT_NE(Refusal(words), "") << words[0];
+    EXPECT_EQ(Refusal(words).find("sesame"), std::string::npos) << Refusal(words);
+  }
+  EXPECT_EQ(Config().LoadText("requirepass = \"a\\sesame\"", "k.toml").message(),
+            "k.toml:1: the password is not a valid string: check its quotes and backslashes");
+}
+
+TEST(ServerFlags, CommandsAreRenamedAlikeInFlagsAndToml) {
+  const auto renames = [](const Config& config) {
+    std::string text;
+    for (const auto& [name, renamed] : config.renamed_commands())
+      text.append(name).append(">").append(renamed).append(";");
+    return text;
+  };
+  EXPECT_EQ(renames(Made({"--rename-command=DEL \"\"", "--rename-command", "KEYS", "k"})),
+            "DEL>;KEYS>k;");
+  for (const std::string value : {"[['DEL', ''],\n['KEYS', 'k']]", "['DEL \"\"', 'KEYS k']",
+                                  "['DEL', '']\nrename-command = 'KEYS k'"}) {
+    Config config;
+    EXPECT_TRUE(config.LoadText("rename-command = " + value, "k.toml").ok()) << value;
+    EXPECT_EQ(renames(config), "DEL>;KEYS>k;");
+  }
+  for (const std::string value : {"DEL", "'DEL'", "1", "[['DEL'], ['KEYS']]", "'DEL \"'"})
+    EXPECT_FALSE(Config().LoadText("rename-command = " + value, "k.toml").ok()) << value;
+}
+
 }  // namespace
 }  // namespace kindred

@@ -33,7 +33,8 @@ TEST_F(JoiningTest, AnEmptyNodeThatIsAloneJoins) {
 TEST_F(JoiningTest, OneThatHoldsKeysSaysWhatToDo) {
   Say("SET k v\r\n");
   EXPECT_EQ(Say("KINDRED JOIN 127.0.0.1:7202\r\n"),
-            "-ERR this node holds 1 keys, and only an empty one can join others: FLUSHALL empties "
+            "-ERR this node holds 1 keys, and only an empty one can join others: let them join "
+            "this node, or back it up before you empty "
             "it\r\n");
   EXPECT_EQ(host_.joins, Asked());
 }

@@ -189,6 +189,34 @@ TEST(Handshake, DifferentSecretsAreRefused) {
                 "cluster secrets");
 }
 
+TEST(Handshake, OnlyNeighbouringStepsOfARotationLink) {
+  const std::pair<const char*, const char*> steps[] = {
+      {"old", ""}, {"old", "new"}, {"new", "old"}, {"new", ""}};
+  const auto at_step = [&](char id, int step) {
+    HandshakeSettings settings = SettingsOf(id, steps[step].first);
+    settings.secondary_secret = steps[step].second;
+    return settings;
+  };
+  for (int dialer = 0; dialer < 4; ++dialer) {
+    for (int accepter = 0; accepter < 4; ++accepter) {
+      Opening opening(at_step('1', dialer), at_step('2', accepter));
+      opening.Run();
+      const bool links = dialer <= accepter + 1 && accepter <= dialer + 1;
+      links ? ExpectReady(opening) : ExpectRefused(opening, "different cluster secrets");
+    }
+  }
+}
+
+TEST(Handshake, OnlyADialerThatExpectedAnotherNodeIsACaller) {
+  Opening called(SettingsOf('1'), SettingsOf('2'), {.node_id = std::string(40, '3')});
+  called.Run();
+  ASSERT_NE(called.accepter.caller(), nullptr);
+  EXPECT_EQ(*called.accepter.caller(), SettingsOf('1').self);
+  Opening refused(SettingsOf('1', "one"), SettingsOf('2', "two"));
+  refused.Run();
+  EXPECT_EQ(refused.accepter.caller(), nullptr);
+}
+
 TEST(Handshake, ASecretOnOneSideOnlyIsRefused) {
   Opening dialer_only(SettingsOf('1', "secret"), SettingsOf('2'));
   dialer_only.Run();

@@ -1,0 +1,107 @@
+"""Passwords, cluster secrets and certificates, as platforms deliver and renew them."""
+
+import os
+import pathlib
+import time
+from unittest import mock
+
+from connections.tls_test import TLS, Authority, TlsClient, lets_in, one_server
+from kindred import Cluster, ReplyError, Server, free_port, run, run_binary, wait_until
+from monitoring import Scrape, health
+
+EXPIRY = "tls_certificate_expiry_timestamp_seconds"
+
+
+def written(directory, name, text):
+    pathlib.Path(directory, name).write_text(text)
+    return os.path.join(directory, name)
+
+
+def started(directory, name, *options):
+    server = Server(os.path.join(directory, name), free_port(), *options).start()
+    wait_until(lambda: " ready: " in server.log_text(), 20.0, "it is ready")
+    return server
+
+
+def logs_in(server, password):
+    with server.client() as client:
+        return not isinstance(client.pipeline([("auth", password)])[0], ReplyError)
+
+
+def test_a_password_works_with_and_without_its_line_end(directory):
+    for number, (end, more) in enumerate((("\n", ()), ("\r\n", ("--user", "alice", "off")), ("", ()))):
+        server = started(directory, f"node-{number}", f"--requirepass=sesame{end}", *more)
+        assert logs_in(server, "sesame") and logs_in(server, "sesame" + end)
+        assert not logs_in(server, "sesame\n\n") and not logs_in(server, "")
+        with mock.patch.dict(os.environ, REDISCLI_AUTH="sesame\n"):
+            assert run_binary("status", server.port)[0] == 0
+        assert "sesame" not in server.log_text() and "NO PASSWORD" not in server.log_text()
+
+
+def test_no_error_shows_a_password(directory):
+    node = started(directory, "node", "--rename-command=AUTH ''")
+    server = ("server", "--port", free_port(), "--dir", os.path.join(directory, "refused"))
+    for words in ((*server, "--requirepass=sesame\nsesame"), (*server, "--rename-command", "nosuch", "sesame"),
+                  (*server, "--aclfile", written(directory, "acl", "user alice\ton\t>sesame\n")),
+                  ("status", node.port, "-a", "sesame"), ("status", node.port, "--password=sesame"),
+                  ("status", f"redis://:sesame@127.0.0.1:{node.port}"), ("--requirepass", "sesame"),
+                  ("status", node.port)):
+        with mock.patch.dict(os.environ, REDISCLI_AUTH="sesame"):
+            code, out, err = run_binary(*words)
+        assert code > 0 and "kindred: " in err and "sesame" not in out + err, (words, out, err)
+
+
+def test_each_start_warns_if_the_acl_file_leaves_the_node_open(directory):
+    server = started(directory, "node", "--requirepass", "sesame", "--aclfile", written(directory, "acl", "user alice off\n"))
+    server.stop()
+    server.start().wait_ready()
+    assert server.log_text().count("clients need NO PASSWORD") == 2
+    assert "password is requirepass" not in server.log_text()
+
+
+def test_nodes_link_in_the_middle_of_a_rotation_of_their_secret(directory):
+    files = [written(directory, name, name) for name in ("old", "new")]
+    cluster = Cluster(directory, nodes=2)
+    for server, (own, other) in zip(cluster, (files, files[::-1])):
+        server.options += ["--cluster-secret-file", own, "--cluster-secret-secondary-file", other]
+    with cluster.start()[1].client() as client:
+        assert client("with", "w", "all", "set", "k", "v") == "OK"
+
+
+def test_a_renewed_certificate_is_loaded_and_a_broken_one_is_not(directory):
+    authority = Authority(directory)
+    context = authority.context()
+    server = one_server(directory, authority, "--tls-auto-reload-interval", 1, "--http-tls", "no")
+
+    def days_left(certificate):
+        return round((Scrape(server)(EXPIRY, certificate=certificate) - time.time()) / 86400)
+
+    with TlsClient(server.port + TLS, context) as early:
+        time.sleep(1.5)
+        assert days_left("server") == 2 and "were reloaded" not in server.log_text()
+        written(authority.path, "server.crt", "half")
+        wait_until(lambda: "TLS configuration is unchanged" in server.log_text(), what="it refuses the file")
+        assert lets_in(server.port + TLS, context)
+        authority.sign("server", days=30)
+        wait_until(lambda: days_left("server") == 30, what="it has the new certificate")
+        with TlsClient(server.port + TLS, context) as late:
+            assert late.serial() == authority.serial != early.serial()
+        assert early("ping") == "PONG" and days_left("ca") == 2
+
+
+def test_health_fails_until_an_expired_certificate_is_renewed(directory):
+    authority = Authority(directory)
+    options = (*authority.options(), "--tls-auto-reload-interval", 1, "--http-tls", "no")
+    authority.sign("server", days=0)
+    port = free_port()
+    only_tls = Server(os.path.join(directory, "only-tls"), port, *options, "--port", 0, "--tls-port", port).start()
+    mixed = started(directory, "mixed", *options, "--tls-port", free_port())
+    for server, check in ((only_tls, "serving"), (only_tls, "ready"), (mixed, "ready")):
+        wait_until(lambda: health(server, check) == (503, "the TLS certificate of this node has expired\n"), what=check)
+    assert health(only_tls, "live")[0] == health(mixed, "serving")[0] == 200
+    authority.sign("server")
+    wait_until(lambda: health(only_tls, "ready")[0] == health(mixed, "ready")[0] == 200, what="both are healthy")
+
+
+if __name__ == "__main__":
+    run(globals())
