@@ -85,6 +85,8 @@ data:
       wait-to-stop) wait_to_stop > /dev/null ;;
       *) exit 2 ;;
     esac
+  # All pods. The list is not in their template, so that a change of size does not restart them.
+  seeds: "kindred-0.kindred,kindred-1.kindred,kindred-2.kindred"
 
 ---
 # Source: kindred/templates/services.yaml
@@ -115,9 +117,9 @@ kind: Service
 metadata:
   name: kindred-client
   labels:
-    app: "kindred"
+    app: kindred
+    app.kubernetes.io/instance: kindred
     app.kubernetes.io/name: kindred
-    app.kubernetes.io/instance: "kindred"
 spec:
   type: ClusterIP
   selector:
@@ -140,7 +142,7 @@ metadata:
 spec:
   serviceName: "kindred"
   replicas: 3
-  # No pod is ready before a majority of them has founded the cluster.
+  # No pod is ready before all of them have founded the cluster.
   podManagementPolicy: Parallel
   # A rollout ignores the budget, and may delete a pod while another is down. preStop then waits.
   updateStrategy: {type: RollingUpdate}
@@ -150,9 +152,9 @@ spec:
   template:
     metadata:
       labels:
-        app: "kindred"
+        app: kindred
+        app.kubernetes.io/instance: kindred
         app.kubernetes.io/name: kindred
-        app.kubernetes.io/instance: "kindred"
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -181,8 +183,10 @@ spec:
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
             readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
           args:
             - server
             - --config=/run/secrets/kindred/kindred.toml
@@ -194,8 +198,10 @@ spec:
             - --bind=$(POD_IP) 127.0.0.1
             # By this name, a pod that has lost its volume takes its own place again.
             - --advertise-host=$(POD_NAME).$(HEADLESS_SERVICE)
-            # Further pods join through these.
-            - --join=kindred-0.kindred,kindred-1.kindred,kindred-2.kindred
+            - --join=$(SEEDS)
+            # Pods with empty volumes found no second cluster while a pod with data is down.
+            - --join-quorum=all
+            - --threads=$(POD_CPUS)
             - "--http-hosts=kindred *.kindred kindred-client *.svc *.svc.cluster.local"
           env:
             - name: POD_NAME
@@ -207,6 +213,13 @@ spec:
             - name: POD_IP
               valueFrom:
                 fieldRef: {fieldPath: status.podIP}
+            # Rounded up. Without a request it is 0, and the server chooses.
+            - name: POD_CPUS
+              valueFrom:
+                resourceFieldRef: {resource: requests.cpu, divisor: "1"}
+            - name: SEEDS
+              valueFrom:
+                configMapKeyRef: {name: kindred-scripts, key: seeds}
             - {name: HEADLESS_SERVICE, value: "kindred.$(POD_NAMESPACE).svc"}
             - {name: HEALTH_URL, value: "http://127.0.0.1:6679/health"}
             # Imports buffer their input there, and the root is read-only.

@@ -19,14 +19,33 @@ EVERYTHING = {
     "backup": {"enabled": True, "destination": "s3://bucket/a: b", "schedule": "*/5 * * * *", "existingSecret": "s3"},
     "nodeSelector": {"disk": "ssd"}, "tolerations": [{"operator": "Exists"}]}
 
+CUSTOMARY = {
+    "global": {"imageRegistry": "mirror.example/hub/", "imagePullSecrets": ["a"]}, "imagePullSecrets": [{"name": "b"}, "a"],
+    "image": {"repository": "registry.example:5000/shop/kindred", "tag": "1", "digest": "sha256:" + "0" * 64},
+    "serviceAccount": {"create": True, "annotations": {"role": "backup"}}, "clusterDomain": "k8s.example",
+    "commonLabels": {"team": "shop", "app": "other"}, "podLabels": {"tier": "1", "app": "other"},
+    "workloadAnnotations": {"note": "set"}, "priorityClassName": "high", "runtimeClassName": "sandbox",
+    "securityContext": {"runAsUser": 7}, "podDisruptionBudget": {"enabled": False}, "zones": {"enabled": True},
+    "topologySpreadConstraints": [{"topologyKey": "rack", "maxSkew": 1, "whenUnsatisfiable": "ScheduleAnyway"}],
+    "extraEnv": [{"name": "TZ", "value": "UTC"}], "extraVolumes": [{"name": "acl", "secret": {"secretName": "acl"}}],
+    "extraVolumeMounts": [{"name": "acl", "mountPath": "/acl"}], "extraContainers": [{"name": "side", "image": "side"}],
+    "extraInitContainers": [{"name": "init", "image": "init"}],
+    "service": {"type": "LoadBalancer", "labels": {"open": "yes"}, "nodePort": 30379, "loadBalancerClass": "a.example/b",
+                "loadBalancerSourceRanges": ["192.0.2.0/24"]},
+    "backup": {"enabled": True, "destination": "s3://bucket/a", "podLabels": {"mesh": "off"}}}
+
 
 def render(values, release="kindred", chart=CHART):
     text = output("helm", "template", release, chart, "-f", "-", input=json.dumps(values))
     return {(each["kind"], each["metadata"]["name"]): each for each in yaml.safe_load_all(text) if each}
 
 
+def pod_of(values):
+    return render(values)["StatefulSet", "kindred"]["spec"]["template"]["spec"]
+
+
 def test_lint_finds_nothing(_):
-    for values in ({}, EVERYTHING):
+    for values in ({}, EVERYTHING, CUSTOMARY):
         output("helm", "lint", "--strict", CHART, "-f", "-", input=json.dumps(values))
 
 
@@ -44,9 +63,57 @@ def test_wrong_values_are_refused_by_name(_):
             ("auth.password=a,auth.existingSecret=b", "not both"), ("auth.passwordKey=", "need a password"),
             ("auth.configKey=a", "auth.existingSecret"), ("auth.passwordKey=cluster-secret", "must differ"),
             ("tls.authClients=true", "tls.existingSecret"), ("zones.enabled=true,options.zone=a", "options.zone"),
+            ("serviceAccount.annotations.a=b", "serviceAccount.create"), ("auth.secondaryClusterSecretKey=password", "must differ"),
             ("backup.enabled=true,backup.destination=s3://bucket/a", "backup.existingSecret")):
         done = attempt("helm", "template", CHART, "--set", setting)
         assert done.returncode == 1 and error in done.stderr, done
+
+
+def test_the_customary_values_reach_their_places_and_leave_the_selectors_alone(_):
+    objects = render(CUSTOMARY)
+    assert {(each["metadata"]["labels"]["team"], each["metadata"]["labels"]["app"]) for each in objects.values()} == {("shop", "kindred")}
+    assert ("PodDisruptionBudget", "kindred") not in objects
+    assert objects["ServiceAccount", "kindred"]["metadata"]["annotations"] == {"role": "backup"}
+    assert objects["StatefulSet", "kindred"]["metadata"]["annotations"] == {"note": "set"}
+    node = objects["StatefulSet", "kindred"]["spec"]["template"]
+    job = objects["CronJob", "kindred-backup"]["spec"]["jobTemplate"]["spec"]["template"]
+    assert node["metadata"]["labels"].items() >= {"app": "kindred", "team": "shop", "tier": "1"}.items()
+    assert job["metadata"]["labels"] == {"app": "kindred-backup", "team": "shop", "mesh": "off"}
+    for pod in (job["spec"], node["spec"]):
+        container = pod["containers"][0]
+        assert container["image"] == "mirror.example/hub/shop/kindred:1@sha256:" + "0" * 64
+        assert container["securityContext"]["runAsUser"] == 7 and container["securityContext"]["readOnlyRootFilesystem"]
+        assert pod["imagePullSecrets"] == [{"name": "a"}, {"name": "b"}]
+        assert (pod["serviceAccountName"], pod["priorityClassName"], pod["runtimeClassName"]) == ("kindred", "high", "sandbox")
+    for value, items in (("extraEnv", container["env"]), ("extraVolumeMounts", container["volumeMounts"]),
+                         ("extraVolumes", pod["volumes"]), ("extraContainers", pod["containers"]),
+                         ("extraInitContainers", pod["initContainers"])):
+        assert items[-1:] == CUSTOMARY[value], value
+    assert [each["topologyKey"] for each in pod["topologySpreadConstraints"]] == ["rack", "topology.kubernetes.io/zone"]
+    assert any(arg.endswith(" *.svc.k8s.example") for arg in container["args"])
+    service = objects["Service", "kindred-client"]["spec"]
+    assert (service["ports"][0]["nodePort"], service["loadBalancerSourceRanges"]) == (30379, ["192.0.2.0/24"])
+    assert ("StatefulSet", "shop-cache") in render({"nameOverride": "cache"}, "shop")
+
+
+def test_all_pods_are_seeds_and_growth_restarts_none(_):
+    seeds = render({"nodes": 7})["ConfigMap", "kindred-scripts"]["data"]["seeds"]
+    assert seeds.split(",") == [f"kindred-{ordinal}.kindred" for ordinal in range(7)]
+    assert pod_of({"nodes": 7}) == pod_of({})
+
+
+def test_values_become_flags(_):
+    renamed = '--rename-command=FLUSHALL ""'
+    for values, flag in (
+            ({}, "--join-quorum=all"), ({"tls": {"existingSecret": "tls"}}, "--tls-auto-reload-interval=10"),
+            ({"auth": {"secondaryClusterSecretKey": "next"}}, "--cluster-secret-secondary-file=/run/secrets/kindred/next"),
+            ({"options": {"rename-command": {"FLUSHALL": "", "KEYS": "k"}}}, renamed),
+            ({"options": {"rename-command": ['FLUSHALL ""', "KEYS k"]}}, renamed),
+            ({"options": {"rename-command": 'FLUSHALL ""'}}, renamed)):
+        assert flag in pod_of(values)["containers"][0]["args"], values
+    for resources, source in (({}, "requests.cpu"), (None, "requests.cpu"), ({"limits": {"cpu": 4}}, "limits.cpu")):
+        env = {each["name"]: each for each in pod_of({"resources": resources})["containers"][0]["env"]}
+        assert env["POD_CPUS"]["valueFrom"]["resourceFieldRef"]["resource"] == source
 
 
 def test_the_packaged_chart_is_a_subchart_with_the_alerts(directory):
@@ -80,6 +147,7 @@ def test_the_api_server_takes_all_values_under_the_longest_name(directory):
                 "group": group, "scope": "Namespaced", "names": {"kind": kind, "plural": plural},
                 "versions": [{"name": "v1", "served": True, "storage": True, "schema": {
                     "openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}}]})
+        api.kubectl("apply", "--dry-run=server", "-f", "-", input=yaml.safe_dump_all(render(CUSTOMARY).values()))
         api.kubectl("wait", "--for=condition=Established", "crd", "--all")
         (api.root / "values.json").write_text(json.dumps(EVERYTHING))
         api.helm("install", "a." + "b" * 51, CHART, "-f", api.root / "values.json")
@@ -103,6 +171,11 @@ def test_the_secrets_survive_an_upgrade_and_a_reinstallation(directory):
         api.upgrade(auth={"password": PASSWORD})
         api.upgrade()
         assert api.secret("kindred") == {**secret, "password": PASSWORD}
+        api.upgrade(auth={"secondaryClusterSecretKey": "next"})
+        both = api.secret("kindred")
+        assert both["next"] != both["cluster-secret"] == secret["cluster-secret"]
+        api.upgrade(auth={"clusterSecretKey": "next"})
+        assert api.secret("kindred") == both
 
 
 if __name__ == "__main__":

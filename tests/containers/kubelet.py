@@ -87,6 +87,11 @@ class Pod:
                     value = fields[path]
                 case {"secretKeyRef": {"name": name, "key": key}}:
                     value = self.api.secret(name)[key]
+                case {"configMapKeyRef": {"name": name, "key": key}}:
+                    value = self.api(f"configmaps/{name}")["data"][key]
+                case {"resourceFieldRef": {"resource": resource}}:
+                    kind, name = resource.split(".")
+                    value = self.container["resources"][kind][name]  # the tests ask for whole CPUs
                 case _:
                     value = expand(variable["value"], env)
             env[variable["name"]] = value

@@ -150,10 +150,9 @@ def test_one_node_grows_to_four_with_its_options_and_zones(directory):
         assert [service("config", "get", name)[1].decode() for name in (*options, "zone")] == [
             "8000000000", "yes", options["colocate"], "zone-0"]
         assert {b"kindred-client", b"cache.example"} <= set(service("config", "get", "http-hosts")[1].split())
-        assert "nodes=2 first" in api.upgrade(run=attempt, nodes=3, **values).stderr
-        for nodes in (2, 4):
-            api.upgrade(nodes=nodes, **values)
-            wait_for_rollout(api)
+        api.kubectl("delete", "pod", "kindred-0")
+        api.upgrade(nodes=4, **values)
+        wait_for_rollout(api)
         assert (service.info("nodes"), service("get", "k")) == ("4", b"v")
 
 

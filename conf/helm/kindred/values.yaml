@@ -7,16 +7,38 @@ nodes: 3
 # The name of the StatefulSet, and the prefix of all other names. Empty means RELEASE-kindred, or
 # RELEASE if that contains "kindred".
 fullnameOverride: ""
+# Replaces "kindred" in that name.
+nameOverride: ""
+clusterDomain: cluster.local
+
+# Shared with a parent chart. The registry replaces image.registry, and the secrets are added.
+global:
+  imageRegistry: ""
+  imagePullSecrets: []
 
 image:
+  # If set, it replaces a registry in the repository.
+  registry: ""
   repository: kindred
   # Empty means the chart's appVersion.
   tag: ""
+  # sha256:...
+  digest: ""
   pullPolicy: IfNotPresent
   # Names of secrets.
   pullSecrets: []
+# The same under its customary name: names, or objects with a `name`.
+imagePullSecrets: []
 
-# The caches are sized by the memory limit.
+# For the nodes and the backup job. Kindred does not use the API of Kubernetes.
+serviceAccount:
+  create: false
+  # Empty means the StatefulSet's name if it is created, and else the namespace's default.
+  name: ""
+  annotations: {}
+  automount: false
+
+# The caches are sized by the memory limit, and the threads by the CPU limit or else the request.
 resources:
   requests: {cpu: "1", memory: 2Gi}
   limits: {memory: 2Gi}
@@ -35,6 +57,8 @@ auth:
   # The keys in the secret. passwordKey may be empty if the file in configKey sets requirepass.
   passwordKey: password
   clusterSecretKey: cluster-secret
+  # The key of a second cluster secret that is accepted, during a rotation.
+  secondaryClusterSecretKey: ""
   # The key of a kindred.toml in existingSecret, for options that are secret.
   configKey: ""
 
@@ -43,12 +67,15 @@ tls:
   existingSecret: ""
   # Whether clients need a certificate.
   authClients: false
+  # Seconds between checks for a renewed certificate; 0 means never.
+  autoReloadInterval: 10
 
 zones:
   # Spreads the pods evenly over the zones, and tells each node its zone.
   enabled: false
 
 # Options of `kindred server`, such as {maxmemory: 8gb, maxmemory-policy: allkeys-lru}.
+# rename-command takes a map, such as {FLUSHALL: ""}.
 options: {}
 
 rollout:
@@ -61,6 +88,12 @@ rollout:
 service:
   type: ClusterIP
   annotations: {}
+  labels: {}
+  clusterIP: ""
+  # Of the port 6379; 0 means any.
+  nodePort: 0
+  loadBalancerClass: ""
+  loadBalancerSourceRanges: []
 
 # These need the Prometheus Operator. The labels are those by which your Prometheus selects them.
 serviceMonitor:
@@ -80,6 +113,10 @@ backup:
   keep: 7
   # A secret whose keys become variables, such as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
   existingSecret: ""
+  # An account of yours for the job alone, in place of serviceAccount.
+  serviceAccountName: ""
+  podLabels: {}
+  podAnnotations: {}
   # Further variables, such as AWS_REGION and AWS_ENDPOINT_URL.
   env: {}
   # Further flags of `kindred backup`, such as --rate=50mb.
@@ -89,11 +126,35 @@ backup:
   resources:
     requests: {cpu: 100m, memory: 256Mi}
 
+podDisruptionBudget:
+  enabled: true
+
+# For all objects and pods. The chart's own labels cannot be replaced.
+commonLabels: {}
+# For the StatefulSet.
+workloadAnnotations: {}
+
+# For the pods of the nodes.
+podLabels: {}
 podAnnotations: {}
-nodeSelector: {}
-tolerations: []
 # Empty means that the pods prefer different machines.
 affinity: {}
+topologySpreadConstraints: []
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+extraInitContainers: []
+extraContainers: []
+
+# For those of the backup job too.
+priorityClassName: ""
+runtimeClassName: ""
+nodeSelector: {}
+tolerations: []
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 10001

@@ -134,7 +134,16 @@ class Pod:
             return re.sub(r"\$\((\w+)\)", lambda found: env[found[1]], text)
 
         for variable in CONTAINER["env"]:
-            env[variable["name"]] = expand(variable.get("value") or fields[variable["valueFrom"]["fieldRef"]["fieldPath"]])
+            match variable.get("valueFrom"):
+                case {"fieldRef": {"fieldPath": path}}:
+                    value = fields[path]
+                case {"configMapKeyRef": {"key": key}}:
+                    value = MANIFEST["ConfigMap"]["data"][key]
+                case {"resourceFieldRef": {"resource": "requests.cpu"}}:
+                    value = CONTAINER["resources"]["requests"]["cpu"]
+                case _:
+                    value = expand(variable["value"])
+            env[variable["name"]] = value
         folders = {volume["name"]: "secret" if "secret" in volume else f"{self.name}-{volume['name']}"
                    for volume in SET["template"]["spec"]["volumes"]}
         folders[SET["volumeClaimTemplates"][0]["metadata"]["name"]] = self.name
@@ -214,6 +223,10 @@ def test_pods_start_at_once_move_and_roll_without_a_failed_request(directory):
     for pod in pods:
         pod.wait_ready()
     assert [pod.container.nodes() for pod in pods] == [3, 3, 3]
+    first = pods[0].container
+    status = subprocess.check_output(first.command("status", f"{first.address}:{first.port}"), text=True,
+                                     env={**os.environ, "REDISCLI_AUTH": PASSWORD})
+    assert [row.split()[2:4] for row in status.splitlines()[3:6]] == [[str(first.cluster_port), "alive"]] * 3, status
 
     with Load(pods, threads=3) as load:
         load.wait_for_acks(200, "at first")

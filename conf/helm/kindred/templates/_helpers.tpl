@@ -1,6 +1,7 @@
 {{/* At most 45 characters, because the name of a CronJob may have 52. */}}
 {{- define "kindred.fullname" -}}
-{{- $name := contains .Chart.Name .Release.Name | ternary .Release.Name (printf "%s-%s" .Release.Name .Chart.Name) | lower | replace "." "-" -}}
+{{- $chart := .Values.nameOverride | default .Chart.Name -}}
+{{- $name := contains $chart .Release.Name | ternary .Release.Name (printf "%s-%s" .Release.Name $chart) | lower | replace "." "-" -}}
 {{- if gt (len $name) 45 -}}
 {{- $name = printf "%s-%s" (trunc 36 $name) (sha256sum $name | trunc 8) -}}
 {{- end -}}
@@ -20,6 +21,23 @@ app: {{ include "kindred.fullname" . | quote }}
 {{ include "kindred.selector" . }}
 app.kubernetes.io/name: kindred
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- with omit (.Values.commonLabels | default dict) "app" "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/component" }}
+{{ toYaml . }}
+{{- end }}
+{{- end -}}
+
+{{- define "kindred.serviceAccountName" -}}
+{{- with .Values.serviceAccount -}}
+{{- if .name }}{{ .name }}{{ else if .create }}{{ include "kindred.fullname" $ }}{{ end -}}
+{{- end -}}
+{{- end -}}
+
+{{- define "kindred.image" -}}
+{{- $path := .Values.image.repository -}}
+{{- with (.Values.global).imageRegistry | default .Values.image.registry -}}
+{{- $path = regexReplaceAll "^(localhost|[^/]*[.:][^/]*)/" $path "" | printf "%s/%s" (trimSuffix "/" .) -}}
+{{- end -}}
+{{ $path }}:{{ .Values.image.tag | default .Chart.AppVersion }}{{ with .Values.image.digest }}@{{ . }}{{ end }}
 {{- end -}}
 
 {{/* Text as an argument or a variable of a container, in which Kubernetes would expand $(NAME). */}}
@@ -39,6 +57,14 @@ key: {{ required "backup and serviceMonitor need auth.passwordKey" .Values.auth.
 - --{{ $name }}={{ ternary "yes" "no" $value }}
 {{- else if kindIs "string" $value }}
 - {{ printf "--%s=%s" $name $value | include "kindred.literal" }}
+{{- else if kindIs "map" $value }}
+{{- range $from, $to := $value }}
+- {{ printf "--%s=%s %q" $name $from $to | include "kindred.literal" }}
+{{- end }}
+{{- else if kindIs "slice" $value }}
+{{- range $value }}
+- {{ printf "--%s=%s" $name . | include "kindred.literal" }}
+{{- end }}
 {{- else if not (kindIs "invalid" $value) }}
 - --{{ $name }}={{ toJson $value }}
 {{- end }}
@@ -47,10 +73,21 @@ key: {{ required "backup and serviceMonitor need auth.passwordKey" .Values.auth.
 
 {{/* What the pods of the nodes and of the backup have in common. */}}
 {{- define "kindred.podSettings" -}}
-automountServiceAccountToken: false
+automountServiceAccountToken: {{ (.Values.serviceAccount).automount | default false }}
 enableServiceLinks: false
 securityContext: {{- toYaml .Values.podSecurityContext | nindent 2 }}
-{{- with .Values.image.pullSecrets }}
+{{- range $field, $value := pick .Values "priorityClassName" "runtimeClassName" }}
+{{- with $value }}
+{{ $field }}: {{ quote . }}
+{{- end }}
+{{- end }}
+{{- $secrets := list }}
+{{- range list (.Values.global).imagePullSecrets .Values.imagePullSecrets .Values.image.pullSecrets }}
+{{- range . }}
+{{- if kindIs "map" . }}{{ $secrets = append $secrets .name }}{{ else }}{{ $secrets = append $secrets . }}{{ end }}
+{{- end }}
+{{- end }}
+{{- with uniq $secrets }}
 imagePullSecrets:
   {{- range . }}
   - name: {{ quote . }}
@@ -65,10 +102,15 @@ tolerations: {{- toYaml . | nindent 2 }}
 {{- end -}}
 
 {{- define "kindred.containerSettings" -}}
-image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+image: {{ include "kindred.image" . | quote }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
+{{- /* `helm upgrade --reuse-values` passes the defaults of an older chart, which lack newer values. */}}
 securityContext:
+  {{- if hasKey .Values "securityContext" }}
+  {{- toYaml .Values.securityContext | nindent 2 }}
+  {{- else }}
   allowPrivilegeEscalation: false
   readOnlyRootFilesystem: true
   capabilities: {drop: [ALL]}
+  {{- end }}
 {{- end -}}

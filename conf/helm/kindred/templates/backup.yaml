@@ -15,9 +15,15 @@ spec:
       template:
         metadata:
           # Not the label of the nodes, which the services and the budget select.
-          labels: {app: {{ $name }}-backup}
+          labels: {{- merge (dict "app" (print $name "-backup")) (.Values.backup.podLabels | default dict) (.Values.commonLabels | default dict) | toYaml | nindent 12 }}
+          {{- with .Values.backup.podAnnotations }}
+          annotations: {{- toYaml . | nindent 12 }}
+          {{- end }}
         spec:
           {{- include "kindred.podSettings" . | nindent 10 }}
+          {{- with .Values.backup.serviceAccountName | default (include "kindred.serviceAccountName" .) }}
+          serviceAccountName: {{ quote . }}
+          {{- end }}
           restartPolicy: Never
           containers:
             - name: backup

@@ -1,3 +1,4 @@
+{{- if .Values.podDisruptionBudget | default dict | dig "enabled" true }}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -7,3 +8,4 @@ spec:
   maxUnavailable: 1
   selector:
     matchLabels: {{- include "kindred.selector" . | nindent 6 }}
+{{- end }}

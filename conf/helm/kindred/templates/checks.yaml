@@ -8,6 +8,8 @@
 {{- fail "the nodes need a password: set auth.passwordKey or auth.configKey" }}
 {{- else if eq .passwordKey .clusterSecretKey }}
 {{- fail "auth.passwordKey and auth.clusterSecretKey must differ" }}
+{{- else if and .secondaryClusterSecretKey (has .secondaryClusterSecretKey (list .passwordKey .clusterSecretKey)) }}
+{{- fail "auth.secondaryClusterSecretKey must differ from the other keys" }}
 {{- end }}
 {{- end }}
 
@@ -16,18 +18,15 @@
 {{- fail "tls.authClients needs tls.existingSecret" }}
 {{- else if and .zones.enabled (hasKey .options "zone") }}
 {{- fail "set either zones.enabled or options.zone, not both" }}
-{{- else if and .backup.enabled .backup.destination (not (or .backup.existingSecret .backup.env.AWS_ACCESS_KEY_ID)) }}
-{{- fail "the backup needs credentials: set backup.existingSecret" }}
+{{- else if and .backup.enabled .backup.destination (not (or .backup.existingSecret .backup.env.AWS_ACCESS_KEY_ID .backup.serviceAccountName (include "kindred.serviceAccountName" $))) }}
+{{- fail "the backup needs credentials: set backup.existingSecret, or a service account" }}
+{{- else if and (.serviceAccount).annotations (not (.serviceAccount).create) }}
+{{- fail "serviceAccount.annotations needs serviceAccount.create" }}
 {{- end }}
 {{- end }}
 
-{{- range list "advertise-host" "bind" "cluster-port" "cluster-secret-file" "config" "daemonize" "dir" "http-enabled" "http-port" "join" "peer-port" "port" "requirepass" "tls-cluster-port" "tls-port" }}
+{{- range list "advertise-host" "bind" "cluster-port" "cluster-secret-file" "cluster-secret-secondary-file" "config" "daemonize" "dir" "http-enabled" "http-port" "join" "peer-port" "port" "requirepass" "tls-cluster-port" "tls-port" }}
 {{- if hasKey $.Values.options . }}
 {{- fail (printf "options.%s is set by the chart" .) }}
 {{- end }}
-{{- end }}
-
-{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "kindred.fullname" .) | dig "spec" "replicas" 0 | int }}
-{{- if and (eq $running 1) (gt (int .Values.nodes) 2) }}
-{{- fail "upgrade to nodes=2 first: two new pods that do not reach the first would found a cluster of their own" }}
 {{- end }}

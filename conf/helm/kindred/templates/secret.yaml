@@ -11,6 +11,9 @@ metadata:
 data:
   {{- with .Values.auth }}
   {{ quote .passwordKey }}: {{ coalesce (.password | default "" | b64enc) (get $old .passwordKey) (randAlphaNum 32 | b64enc) | quote }}
-  {{ quote .clusterSecretKey }}: {{ get $old .clusterSecretKey | default (randAlphaNum 48 | b64enc) | quote }}
+  {{- /* A retired key stays, because pods that are not yet replaced need it to restart. */}}
+  {{- range omit $old .passwordKey | keys | concat (list .clusterSecretKey .secondaryClusterSecretKey) | compact | uniq | sortAlpha }}
+  {{ quote . }}: {{ get $old . | default (randAlphaNum 48 | b64enc) | quote }}
+  {{- end }}
   {{- end }}
 {{- end }}

@@ -1,19 +1,18 @@
 {{- $name := include "kindred.fullname" . }}
 {{- $tls := .Values.tls.existingSecret }}
-{{- $scheme := empty $tls | ternary "HTTP" "HTTPS" }}
-{{- $seeds := list }}
-{{- range until (min .Values.nodes 3 | int) }}
-{{- $seeds = printf "%s-%d.%s" $name . $name | append $seeds }}
-{{- end -}}
+{{- $scheme := empty $tls | ternary "HTTP" "HTTPS" -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ quote $name }}
   labels: {{- include "kindred.labels" . | nindent 4 }}
+  {{- with .Values.workloadAnnotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
 spec:
   serviceName: {{ quote $name }}
   replicas: {{ int .Values.nodes }}
-  # No pod is ready before a majority of them has founded the cluster.
+  # No pod is ready before all of them have founded the cluster.
   podManagementPolicy: Parallel
   # A rollout ignores the budget, and may delete a pod while another is down. preStop then waits.
   updateStrategy: {type: RollingUpdate}
@@ -21,12 +20,15 @@ spec:
     matchLabels: {{- include "kindred.selector" . | nindent 6 }}
   template:
     metadata:
-      labels: {{- include "kindred.labels" . | nindent 8 }}
+      labels: {{- merge (include "kindred.labels" . | fromYaml) (.Values.podLabels | default dict) | toYaml | nindent 8 }}
       {{- with .Values.podAnnotations }}
       annotations: {{- toYaml . | nindent 8 }}
       {{- end }}
     spec:
       {{- include "kindred.podSettings" . | nindent 6 }}
+      {{- with include "kindred.serviceAccountName" . }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
       # The wait of preStop, its last round, and a minute for the server to stop.
       terminationGracePeriodSeconds: {{ add .Values.rollout.stopWaitSeconds 100 }}
       affinity:
@@ -41,13 +43,21 @@ spec:
                 labelSelector:
                   matchLabels: {{- include "kindred.selector" . | nindent 20 }}
         {{- end }}
-      {{- if .Values.zones.enabled }}
+      {{- if or .Values.zones.enabled .Values.topologySpreadConstraints }}
       topologySpreadConstraints:
+        {{- with .Values.topologySpreadConstraints }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+        {{- if .Values.zones.enabled }}
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
           whenUnsatisfiable: DoNotSchedule
           labelSelector:
             matchLabels: {{- include "kindred.selector" . | nindent 14 }}
+        {{- end }}
+      {{- end }}
+      {{- with .Values.extraInitContainers }}
+      initContainers: {{- toYaml . | nindent 8 }}
       {{- end }}
       containers:
         - name: kindred
@@ -58,6 +68,9 @@ spec:
             - --config=/run/secrets/kindred/{{ . }}
             {{- end }}
             - --cluster-secret-file=/run/secrets/kindred/{{ .Values.auth.clusterSecretKey }}
+            {{- with .Values.auth.secondaryClusterSecretKey }}
+            - --cluster-secret-secondary-file=/run/secrets/kindred/{{ . }}
+            {{- end }}
             # A subdirectory, because the root of a volume may hold lost+found.
             - --dir=/var/lib/kindred/data
             {{- if $tls }}
@@ -69,6 +82,7 @@ spec:
             - --tls-key-file=/run/secrets/tls/tls.key
             - --tls-ca-cert-file=/run/secrets/tls/ca.crt
             - --tls-auth-clients={{ ternary "yes" "no" .Values.tls.authClients }}
+            - --tls-auto-reload-interval={{ dig "autoReloadInterval" 10 .Values.tls | int }}
             {{- else }}
             - --port=6379
             {{- end }}
@@ -76,9 +90,11 @@ spec:
             - --bind=$(POD_IP) 127.0.0.1
             # By this name, a pod that has lost its volume takes its own place again.
             - --advertise-host=$(POD_NAME).$(HEADLESS_SERVICE)
-            # Further pods join through these.
-            - --join={{ join "," $seeds }}
-            - {{ get .Values.options "http-hosts" | default "" | printf "--http-hosts=%[1]s *.%[1]s %[1]s-client *.svc *.svc.cluster.local %[2]v" $name | trim | include "kindred.literal" }}
+            - --join=$(SEEDS)
+            # Pods with empty volumes found no second cluster while a pod with data is down.
+            - --join-quorum=all
+            - --threads=$(POD_CPUS)
+            - {{ get .Values.options "http-hosts" | default "" | printf "--http-hosts=%[1]s *.%[1]s %[1]s-client *.svc *.svc.%[2]s %[3]v" $name (.Values.clusterDomain | default "cluster.local") | trim | include "kindred.literal" }}
             {{- if .Values.zones.enabled }}
             - --zone=$(POD_ZONE)
             {{- end }}
@@ -95,6 +111,13 @@ spec:
             - name: POD_IP
               valueFrom:
                 fieldRef: {fieldPath: status.podIP}
+            # Rounded up. Without a request it is 0, and the server chooses.
+            - name: POD_CPUS
+              valueFrom:
+                resourceFieldRef: {resource: {{ empty ((.Values.resources).limits).cpu | ternary "requests" "limits" }}.cpu, divisor: "1"}
+            - name: SEEDS
+              valueFrom:
+                configMapKeyRef: {name: {{ $name }}-scripts, key: seeds}
             {{- if .Values.zones.enabled }}
             - name: POD_ZONE
               valueFrom:
@@ -112,6 +135,9 @@ spec:
             - {name: HEALTH_URL, value: "{{ lower $scheme }}://127.0.0.1:6679/health"}
             # Imports buffer their input there, and the root is read-only.
             - {name: TMPDIR, value: /tmp}
+            {{- with .Values.extraEnv }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
           ports:
             - {name: redis, containerPort: 6379}
             - {name: cluster, containerPort: 6479}
@@ -151,6 +177,12 @@ spec:
             {{- if $tls }}
             - {name: tls, mountPath: /run/secrets/tls, readOnly: true}
             {{- end }}
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+        {{- with .Values.extraContainers }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
       volumes:
         - name: secret
           secret: {secretName: {{ include "kindred.secretName" . | quote }}}
@@ -161,6 +193,9 @@ spec:
         {{- if $tls }}
         - name: tls
           secret: {secretName: {{ quote $tls }}}
+        {{- end }}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
         {{- end }}
   volumeClaimTemplates:
     - metadata:
