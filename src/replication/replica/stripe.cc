@@ -451,9 +451,8 @@ void Stripe::DropGroup(const Guarded& group) {
 }
 
 void Stripe::DropConcluded(const std::vector<Dot>& concluded) {
-  if (concluded.empty()) return;
-  for (const UndecidedGroup& group : undecided_.All()) {
-    if (IsConcluded(*group, concluded)) DropGroup(*group);
+  for (const Dot& name : concluded) {
+    for (const UndecidedGroup& group : undecided_.Named(name)) DropGroup(*group);
   }
 }
 

@@ -79,8 +79,24 @@ std::vector<UndecidedGroup> UndecidedGroups::All() const {
   return all;
 }
 
+std::vector<UndecidedGroup> UndecidedGroups::Named(const Dot& name) const {
+  std::vector<UndecidedGroup> named;
+  for (auto [each, end] = by_time_.equal_range(name.time); each != end; ++each) {
+    if (NameOf(*each->second) == name) named.push_back(each->second);
+  }
+  return named;
+}
+
+void UndecidedGroups::RemoveName(const UndecidedGroup& group) {
+  auto [each, end] = by_time_.equal_range(NameOf(*group).time);
+  while (each != end && each->second != group) ++each;
+  CHECK(each != end);
+  by_time_.erase(each);
+}
+
 void UndecidedGroups::Add(const UndecidedGroup& group) {
   CHECK(!group->items.empty());
+  by_time_.insert({NameOf(*group).time, group});
   for (const Guarded::Item& item : group->items)
     writes_.insert({SortKeyOf(item.key), {group, &item}});
 }
@@ -91,6 +107,7 @@ void UndecidedGroups::Remove(const Guarded& group) {
     for (auto each = writes_.lower_bound(key); each != writes_.end() && each->first == key;) {
       const Write& write = each->second;
       const bool is_its = NameOf(*write.group) == NameOf(group) || write.item->dot == item.dot;
+      if (is_its && write.item == &write.group->items.front()) RemoveName(write.group);
       each = is_its ? writes_.erase(each) : std::next(each);
     }
   }

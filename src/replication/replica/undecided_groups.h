@@ -61,6 +61,7 @@ class UndecidedGroups {
   // As ItemOf, but without a search through the group. REQUIRES: it is one of Of(key).
   const Guarded::Item& WriteOf(const UndecidedGroup& group, std::string_view record_key) const;
   std::vector<UndecidedGroup> All() const;
+  std::vector<UndecidedGroup> Named(const Dot& name) const;
 
   void Add(const UndecidedGroup& group);
   void Remove(const Guarded& group);
@@ -87,8 +88,11 @@ class UndecidedGroups {
   using SortKey = std::pair<uint64_t, std::string_view>;
 
   static SortKey SortKeyOf(std::string_view record_key);
+  void RemoveName(const UndecidedGroup& group);
 
   absl::btree_multimap<SortKey, Write> writes_;
+  // Those whose first write is in writes_, by the time of its dot.
+  absl::btree_multimap<uint64_t, UndecidedGroup> by_time_;
 };
 
 }  // namespace kindred
