@@ -17,6 +17,13 @@ reads all keys finds it in all of them or in none. Messages are lost and delayed
   T8  The shares of one primary travel as one *part*. It counts as prepared only when each of them is, at a majority of its own replicas.
   T9  A part of unknown outcome is not sent again. Nothing would stop a *blind* share, which has read nothing, from being applied twice.
   T10 The collection of "done" passes over a node that is down only if that is no replica of any share.
+
+A second model, Flush, has one flush among such transactions (docs/internals/flushes.md). Its watermark ends all versions up to a time.
+
+  F1  Nodes *hold*: they name no version between telling their clocks and installing the watermark, which is above all these clocks.
+  F2  Meanwhile they take no share from an *absent* node, which the flush has not reached.
+  F3  A primary refuses a share whose decision was named at or below its watermark.
+  F4  The flush is repeated if a node has named or taken a version above the watermark before it has installed that. Only a lapsed hold allows this.
 """
 import random
 import sys
@@ -373,6 +380,78 @@ def run(seed, without=None):
     return world
 
 
+class Flush(World):
+    """Node i is the primary of key i. The last node coordinates the flush, and is the other replica of all keys."""
+    RULES = ('F1', 'F2', 'F3', 'F4')
+
+    def __init__(self, seed, without=None):
+        super().__init__(seed, None)
+        self.rules = set(self.RULES) - {without}
+        self.clock = [self.rnd.randint(0, 200) for _ in NODES]
+        self.skew = list(self.clock)
+        self.watermark, self.latest, self.holds = [0] * len(NODES), [0] * len(NODES), set()
+        self.absent = self.rnd.choice((None, 0))
+        self.lapses = self.rnd.random() < 0.3
+        self.done, self.flushes, self.is_outrun = [], 0, False
+        for _ in range(30):
+            self.spawn(self.transact(self.rnd.choice(NODES)), None, self.rnd.randint(0, 100))
+        self.spawn(self.flush(), None, 30)
+        self.run(20000)
+        end = max(self.watermark)
+        for shares in self.done:
+            if len({dot > end for dot, _ in shares}) > 1:
+                self.wrong = 'half of a transaction is left'
+            if any(dot > end > known for dot, known in shares):
+                self.wrong = 'a value is carried over the flush'
+        if self.flushes > 1 and not self.lapses:
+            self.wrong = 'the flush has happened twice'
+
+    def name(self, node, heard=0):
+        self.clock[node] = max(self.clock[node], self.watermark[node], heard, self.now + self.skew[node]) + 1
+        return self.clock[node]
+
+    def transact(self, me):
+        decision, shares, replica = self.name(me), [], NODES[-1]
+        for node in self.rnd.sample(KEYS, 2):
+            yield self.delay()
+            while node in self.holds and 'F1' in self.rules:
+                yield 1
+            known = self.watermark[node]
+            if decision <= known and 'F3' in self.rules:
+                return
+            dot = self.latest[node] = self.name(node, decision)
+            yield self.delay()
+            self.install(replica, known)
+            if known < self.watermark[replica]:
+                return self.install(node, self.watermark[replica])
+            if node == self.absent and replica in self.holds and 'F2' in self.rules:
+                return
+            self.latest[replica] = max(self.latest[replica], dot)
+            shares.append((dot, known))
+        self.done.append(shares)
+
+    def install(self, node, watermark):
+        if watermark > self.watermark[node]:
+            self.watermark[node] = watermark
+            self.is_outrun |= node != self.absent and self.latest[node] > watermark
+
+    def flush(self):
+        nodes = [node for node in NODES if node != self.absent]
+        while not self.flushes or (self.is_outrun and 'F4' in self.rules):
+            self.is_outrun, watermark = False, 0
+            for node in self.rnd.sample(nodes, len(nodes)):
+                yield self.delay()
+                self.holds.add(node)
+                watermark = max(watermark, self.name(node, self.latest[node]))
+            if self.lapses and not self.flushes:
+                self.holds.remove(self.rnd.choice(nodes))
+            for node in self.rnd.sample(nodes, len(nodes)):
+                yield self.delay()
+                self.install(node, watermark)
+                self.holds.discard(node)
+            self.flushes += 1
+
+
 def main():
     seeds = int(sys.argv[1]) if len(sys.argv) > 1 else 300
     worlds = [run(seed) for seed in range(seeds)]
@@ -381,8 +460,12 @@ def main():
     passed_over = sum(world.passed_over for world in worlds)
     print(f'{passed_over} collections have not waited for a node that was down')
     failed = bool(wrong) or not passed_over
-    for rule in RULES:
-        caught = next((f'seed {seed}: {w.wrong}' for seed in range(10 * seeds) if (w := run(seed, rule)).wrong), 'NOT CAUGHT')
+    wrong = [(seed, world.wrong) for seed in range(seeds) if (world := Flush(seed)).wrong]
+    print(f'{seeds} flushes, {len(wrong)} wrong {wrong[:3]}')
+    failed |= bool(wrong)
+    for rule in RULES + Flush.RULES:
+        model = run if rule in RULES else Flush
+        caught = next((f'seed {seed}: {w.wrong}' for seed in range(10 * seeds) if (w := model(seed, rule)).wrong), 'NOT CAUGHT')
         print(f'without {rule}: {caught}')
         failed |= caught == 'NOT CAUGHT'
     sys.exit(failed)
