@@ -30,14 +30,15 @@ bool IsReadOfOneKey(const Commands& commands) {
   return kind == RowKind::kRead || kind == RowKind::kRecordRead;
 }
 
-// The parts of an MSET have no order, so a key that stands twice keeps only its last value.
-std::vector<std::string_view> LastPairsOf(Args args) {
+// The parts of a write have no order, and others may write between them. So a key that stands
+// twice is deleted once, or keeps only its last value. Each key has `step` arguments.
+std::vector<std::string_view> EachKeyOnce(Args args, size_t step) {
   absl::flat_hash_map<std::string_view, size_t> places;
   std::vector<std::string_view> last = {args.front()};
-  for (size_t i = 1; i + 1 < args.size(); i += 2) {
+  for (size_t i = 1; i + step <= args.size(); i += step) {
     const auto [place, is_new] = places.try_emplace(args[i], last.size());
-    if (is_new) last.insert(last.end(), {args[i], {}});
-    last[place->second + 1] = args[i + 1];
+    if (is_new) last.resize(last.size() + step);
+    std::ranges::copy(args.subspan(i, step), &last[place->second]);
   }
   return last;
 }
@@ -187,7 +188,8 @@ void Coordinator::SplitIfRefused(Job* job) {
 
 void Coordinator::RunSplit(Request request, Job::Then then, const Turn& turn) {
   std::vector<std::string_view> args;
-  if (request.row->join == Join::kAllOk) request.args = args = LastPairsOf(request.args);
+  if (request.row->kind == RowKind::kWrite)
+    request.args = args = EachKeyOnce(request.args, request.row->join == Join::kAllOk ? 2 : 1);
   const KeyRange keys = KeysOf(*request.row, request.args);
   const bool has_parts = request.row->kind == RowKind::kWrite && keys.count > 1;
   const uint64_t tag = has_parts ? parts_.events.TagParts(request.writer) : request.writer;

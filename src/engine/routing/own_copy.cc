@@ -46,14 +46,20 @@ bool NeedsOnlyHeader(const CommandRow& row) {
 
 // A key has no majority, so it needs stand-ins; or the disks allow only plain reads and deletions.
 bool WorksOnlyKeyByKey(const Request& request, KeyRange keys, const ClusterView& view) {
-  const bool has_stand_ins = view.members().size() > view.replicas();
-  const auto serves = [&](Peer peer) {
-    return (!has_stand_ins || view.link_up(view.FirstHopTo(peer))) && !view.has_disk_trouble(peer);
+  // The links of a node that has just joined come up in a moment, and primaries wait for them.
+  const auto is_away = [&](Peer peer) {
+    return !view.link_up(view.FirstHopTo(peer)) &&
+           (view.gone(peer) || !view.topology().is_moving());
   };
-  if (std::ranges::all_of(view.members(), serves)) return false;
+  const auto is_well = [&](Peer peer) { return !is_away(peer) && !view.has_disk_trouble(peer); };
+  if (std::ranges::all_of(view.members(), is_well)) return false;
   for (size_t i = 0; i < keys.count; ++i) {
     const uint16_t slot = view.topology().SlotOf(request.args[keys.At(i)]);
     const ReplicaSet& replicas = view.ReplicasOf(view.topology().VnodeOf(slot));
+    const bool has_stand_ins = view.members().size() > replicas.size();
+    const auto serves = [&](Peer peer) {
+      return has_stand_ins ? is_well(peer) : !view.has_disk_trouble(peer);
+    };
     PeerList serving;
     std::ranges::copy_if(replicas, std::back_inserter(serving), serves);
     if (!replicas.IsMajority(serving)) return true;

@@ -1,15 +1,12 @@
 """With default settings MSET, MGET and DEL are atomic, and so is a MULTI with commands that have no
 keys. Where a transaction cannot run, they run key by key."""
 
-import collections
-import concurrent.futures
-import contextlib
 import random
 import signal
-import threading
 import time
 
 from kindred import Cluster, ReplyError, info, run, wait_until
+from repeating import repeating
 
 KEYS = [f"key{i}" for i in range(8)]
 
@@ -22,44 +19,34 @@ def transact(client, *commands):
     return client.pipeline([("MULTI",), *commands, ("EXEC",)])[-1]
 
 
-@contextlib.contextmanager
-def repeating(works):
-    """Repeats each (server, work) on a connection of its own. Yields a function that waits until
-    each has run so many more times. A work that fails fails the test."""
-    over, counts = threading.Event(), collections.Counter()
-
-    def repeat(number, server, work):
-        with server.client(timeout=40) as client:
-            while not over.is_set():
-                work(client, f"{number}-{counts[number]}")
-                counts[number] += 1
-
-    def wait_for(times):
-        before = counts.copy()
-        wait_until(lambda: any(each.done() for each in futures) or
-                   all(counts[i] >= before[i] + times for i in range(len(works))), 60)
-
-    with concurrent.futures.ThreadPoolExecutor(len(works)) as pool:
-        futures = [pool.submit(repeat, number, *each) for number, each in enumerate(works)]
-        try:
-            yield wait_for
-        finally:
-            over.set()
-    for each in futures:
-        each.result()
-
-
 def write_all(client, value):
     assert client(*mset(KEYS, value)) == "OK"
 
 
 def delete_all(client, _):
-    assert client("DEL", *KEYS) in (0, len(KEYS))
+    assert client("DEL", *KEYS, KEYS[0]) in (0, len(KEYS))
 
 
 def read_all(client, _):
     values = client("MGET", *KEYS)
     assert len(set(values)) == 1, values
+
+
+def test_nobody_sees_a_half_while_a_single_node_becomes_a_cluster(directory):
+    first, *others = cluster = Cluster(directory)
+    first.start().wait_ready()
+    with repeating([(first, work) for work in (write_all, delete_all, read_all) * 4]) as wait_for:
+        for server in others:
+            wait_for(3)
+            server.start("--join", f"127.0.0.1:{first.peer_port}").wait_ready(60.0)
+        cluster.wait_ready()
+
+
+def test_key_by_key_a_key_that_is_named_twice_is_deleted_once(directory):
+    server = Cluster(directory, 1).start()[0]
+    with repeating([(server, write_all)] * 3), server.client() as client:
+        for _ in range(30):
+            assert client("DEL", *[KEYS[0]] * 12_000) <= 1
 
 
 def test_nobody_sees_a_half_or_an_error_while_a_node_is_paused_or_killed(directory):
