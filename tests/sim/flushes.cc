@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "resp/reply_parser.h"
+
 namespace kindred {
 
 uint64_t FlushesCheck::OnBegin(Kind kind, const std::string& value, uint64_t now_us) {
@@ -36,8 +38,9 @@ bool FlushesCheck::MayBeFlushed(const Event& earlier, const Event& later) const 
 }
 
 std::string FlushesCheck::CheckGet(const Event& get) const {
+  const Kind sets = get.kind == Kind::kGet ? Kind::kSet : Kind::kSetPair;
   for (const Event& set : events_) {
-    if (set.kind != Kind::kSet || set.outcome == Outcome::kUnknown) continue;
+    if (set.kind != sets || set.outcome == Outcome::kUnknown) continue;
     if (get.seen == set.value) {
       if (set.outcome == Outcome::kRefused) return "a refused SET " + set.value + " is seen";
       if (Flushed(set, get)) return "GET sees " + set.value + ", which was flushed before";
@@ -48,6 +51,16 @@ std::string FlushesCheck::CheckGet(const Event& get) const {
     }
   }
   return {};
+}
+
+std::string FlushesCheck::CheckPair(Event get) const {
+  ReplyNode pair;
+  if (!ParseReply(get.seen.value_or(""), &pair).ok() || pair.items.size() != 2)
+    return "MGET has not answered with a pair";
+  const std::string &one = pair.items[0].text, &other = pair.items[1].text;
+  if (one != other && !MayBeFlushed(get, get)) return "MGET sees half of MSET " + one + "/" + other;
+  get.seen = one.empty() ? std::nullopt : std::optional(one);
+  return CheckGet(get);
 }
 
 std::string FlushesCheck::CheckIncr(const Event& incr) const {
@@ -65,6 +78,7 @@ std::string FlushesCheck::Wrong() const {
     if (event.outcome != Outcome::kDone) continue;
     std::string wrong;
     if (event.kind == Kind::kGet) wrong = CheckGet(event);
+    if (event.kind == Kind::kGetPair) wrong = CheckPair(event);
     if (event.kind == Kind::kIncr) wrong = CheckIncr(event);
     if (!wrong.empty()) return wrong;
   }

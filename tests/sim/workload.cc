@@ -249,6 +249,8 @@ void Workload::IssueMixed(uint32_t client, size_t node) {
 
 FlushesCheck::Kind Workload::DrawFlushes() {
   const uint64_t draw = world_.random().Below(10);
+  if (world_.groups() && draw % 2 == 1)
+    return draw < 4 ? FlushesCheck::Kind::kGetPair : FlushesCheck::Kind::kSetPair;
   return draw == 0  ? FlushesCheck::Kind::kFlush
          : draw < 4 ? FlushesCheck::Kind::kGet
          : draw < 6 ? FlushesCheck::Kind::kSet
@@ -269,6 +271,12 @@ void Workload::IssueFlushes(uint32_t client, size_t node, FlushesCheck::Kind kin
       break;
     case FlushesCheck::Kind::kGet:
       args = {"get", "f0"};
+      break;
+    case FlushesCheck::Kind::kSetPair:
+      args = {"mset", "f{t}2", value, "f{t}3", value};
+      break;
+    case FlushesCheck::Kind::kGetPair:
+      args = {"mget", "f{t}2", "f{t}3"};
       break;
     case FlushesCheck::Kind::kIncr:
       args = {"incr", "f1"};
@@ -319,6 +327,7 @@ void Workload::OnReply(uint64_t id, const std::string& reply) {
     const bool number = node.type == ReplyNode::Type::kInteger;
     std::optional<std::string> seen;
     if (!nil) seen = number ? std::to_string(node.integer) : node.text;
+    if (reply.starts_with('*')) seen = reply;
     return flushes_.OnReply(call.flushes_event, outcome, std::move(seen), world_.now_us());
   }
   if (call.groups_event != 0) {
@@ -390,6 +399,7 @@ void Workload::ReadEverything(size_t node, bool all) {
   if (world_.batches()) batches_.Audit(node);
   if (world_.collections()) collections_.ReadRoots(node);
   IssueFlushes(UINT32_MAX, node, FlushesCheck::Kind::kGet);
+  if (world_.groups()) IssueFlushes(UINT32_MAX, node, FlushesCheck::Kind::kGetPair);
 }
 
 }  // namespace kindred

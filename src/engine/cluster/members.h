@@ -141,7 +141,7 @@ class Members {
   };
   // The change that this node runs.
   struct Running {
-    enum class Step : uint8_t { kFreezes, kChecks, kGivesUp, kAgrees, kPauses, kInstalls };
+    enum class Step : uint8_t { kFreezes, kChecks, kGivesUp, kAgrees, kDrains, kPauses, kInstalls };
     Joiner joiner;
     Topology next;
     uint64_t id = 0;  // what the members' answers name
@@ -202,6 +202,10 @@ class Members {
   SuccessorVote::Voters VotersOfRunning(const ClusterView& view) const;
   void OnAgreed(const std::optional<Topology>& stands, const Turn& turn);
   void FinishSwap(const Topology& next, const Turn& turn);
+  void BeginDrain(const Turn& turn);
+  void OnDrain(LinkId link, const Freeze& message, const Turn& turn);
+  bool IsDrained() const;
+  void EndDrain(const Turn& turn);
   void BeginPause(const Turn& turn);
   void Pause(const Turn& turn);
   void OnPause(LinkId link, const Freeze& message, const Turn& turn);
@@ -257,6 +261,7 @@ class Members {
   std::map<uint64_t, Joiner> passed_on_;  // to the runner, by the id of the request there
   uint64_t paused_until_ms_ = 0;          // 0: writes do not wait
   Joiner paused_for_;                     // the runner that waits for writes to drain
+  Joiner drained_for_;                    // and for clients' commands
   std::map<Peer, Filled> filled_;         // what each has told last
   uint64_t undecided_epoch_ = 0;          // whose successor this node had accepted a second ago
   uint64_t look_at_moves_ms_ = 0;

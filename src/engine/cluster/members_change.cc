@@ -11,6 +11,9 @@
 //   3. Install the topology at all members, and resume. A member that misses this learns of it from
 //      heartbeats.
 //
+// For SWAPDB, clients' commands are drained before step 2, and wait until all members have done
+// step 3.
+//
 // A node that gains vnodes fetches their data (maintenance/filler.h), and then reports to the
 // runner. When all have reported, the second epoch is installed in the same way. By then all leases
 // from before the first epoch have expired.
@@ -33,6 +36,7 @@ constexpr uint64_t kInstallMs = 500;        // and for members that do not answe
 constexpr uint64_t kPausedMs = 300;         // then a member resumes by itself
 constexpr uint64_t kFilledMs = 100;         // so often it is told
 constexpr uint64_t kInstallAtAllMs = 3000;  // where each of them matters
+constexpr uint64_t kDrainMs = 500;          // a swap waits so long for commands that have begun
 
 // The other members that hold a vnode by `next` and do not hold it now.
 std::set<Peer> PeersGainingVnodes(const ClusterView& view, const Topology& next) {
@@ -100,11 +104,16 @@ void Members::GoOnWithChange(const Turn& turn) {
       change.install_at_ms = turn.now_ms + kAskAgainMs;
       return;
     }
-    if (turn.view->is_alone()) return BeginPause(turn);
+    if (turn.view->is_alone()) return BeginDrain(turn);
     change.install_at_ms = UINT64_MAX;  // OnAgreed goes on
     return Agree(turn);
   }
   const bool waits = turn.now_ms < change.install_at_ms;
+  if (change.step == Running::Step::kDrains) {
+    if (waits && (!change.open.empty() || !IsDrained())) return;
+    BeginPause(turn);
+    return GoOnWithChange(turn);
+  }
   if (change.step == Running::Step::kPauses) {
     if (waits && (!change.open.empty() || !IsAtRest())) return;
     change.step = Running::Step::kInstalls;
@@ -127,6 +136,7 @@ void Members::GoOnWithChange(const Turn& turn) {
   }
   if ((!change.open.empty() && waits) || !Adopt(change.next, turn)) return;
   const Running done = *std::exchange(running_, std::nullopt);
+  if (done.is_for_all) EndDrain(turn);
   if (done.is_for_all && !done.open.empty()) {
     return AnswerJoin(done.joiner,
                       {"the change is applied, so do not repeat it; a member has not answered, and "
@@ -182,7 +192,7 @@ void Members::OnAgreed(const std::optional<Topology>& stands, const Turn& turn) 
     change.install_at_ms = turn.now_ms + kAskAgainMs;
     return;
   }
-  if (*stands == change.next) return BeginPause(turn);
+  if (*stands == change.next) return BeginDrain(turn);
   TellMembers(Install{++last_id_, stands->Encode()}, turn);
   Adopt(*stands, turn);
   // Another member may have finished this swap, and a second one would undo it.
@@ -208,6 +218,22 @@ void Members::FinishSwap(const Topology& next, const Turn& turn) {
     StartByItself(next, turn);
 }
 
+// A command that has begun would work on the other database after a swap, behind later commands.
+void Members::BeginDrain(const Turn& turn) {
+  Running& change = *running_;
+  if (!change.is_for_all || turn.view->peer_version() < kVersionOfHolds) return BeginPause(turn);
+  change.step = Running::Step::kDrains;
+  change.install_at_ms = turn.DeadlineMs(kDrainMs);
+  change.id = ++last_id_;
+  OnDrain(0, {.drains = true}, turn);
+  change.open = TellMembers(Freeze{.id = change.id, .drains = true}, turn);
+}
+
+void Members::EndDrain(const Turn& turn) {
+  deps_.flushes.holds().EndDrain();
+  if (turn.view->peer_version() >= kVersionOfHolds) TellMembers(Freeze{.resumes = true}, turn);
+}
+
 void Members::BeginPause(const Turn& turn) {
   Running& change = *running_;
   change.step = Running::Step::kPauses;
@@ -219,6 +245,17 @@ void Members::BeginPause(const Turn& turn) {
 }
 
 // --- each member
+
+void Members::OnDrain(LinkId link, const Freeze& message, const Turn& turn) {
+  drained_for_ = {link, message.id};
+  if (message.resumes) return deps_.flushes.holds().EndDrain();
+  deps_.flushes.holds().BeginDrain(turn.now_ms + 2 * (kDrainMs + turn.view->extra_timeout_ms()));
+}
+
+bool Members::IsDrained() const {
+  return deps_.flushes.holds().drained_loops() == deps_.settings.loops ||
+         Sabotaged(deps_.settings.rules.drain_for_swap);
+}
 
 void Members::Pause(const Turn& turn) {
   paused_until_ms_ = turn.now_ms + kPausedMs + 4 * turn.view->longest_round_trip_ms();
@@ -242,6 +279,10 @@ bool Members::IsAtRest() {
 }
 
 void Members::TickPause(const Turn& turn) {
+  if (drained_for_.ask_id != 0 && IsDrained()) {
+    turn.out->answers.push_back(
+        {drained_for_.link, 0, Frozen{std::exchange(drained_for_.ask_id, 0), turn.view->epoch()}});
+  }
   if (paused_until_ms_ == 0) return;
   if (paused_for_.ask_id != 0 && IsAtRest()) {
     turn.out->answers.push_back(

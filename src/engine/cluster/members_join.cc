@@ -167,6 +167,10 @@ void Members::SuspendLeases(const Turn& turn) {
 }
 
 void Members::OnMessage(Peer from, LinkId link, Freeze message, const Turn& turn) {
+  if (message.drains || message.resumes) {
+    if (turn.view->IsMember(from)) OnDrain(link, message, turn);
+    return;
+  }
   // No later epoch would end the pause that a node asks for after it has left.
   if (message.pauses && !turn.view->IsMember(from) && !turn.view->is_alone()) return;
   if (message.pauses) return OnPause(link, message, turn);

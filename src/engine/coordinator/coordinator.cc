@@ -88,7 +88,7 @@ Submitted Coordinator::Submit(const Request& request, std::string* reply, const 
   if (is_quick && parts_.own_copy.Answer(request, keys, reply, &at_once, turn)) return at_once;
   reply->resize(before);
 
-  const uint64_t id = parts_.ids.Next();
+  const uint64_t id = request.id != 0 ? request.id : parts_.ids.Next();
   if (is_quick && parts_.frames.TryAdd(request, id, turn)) return {.id = id};
   const Path path = PathOf(request, *turn.view, parts_.cluster.has_left(), parts_.settings.rules);
   const auto job = [&] { return NewJob(request, id, path, turn); };
@@ -228,7 +228,7 @@ Submitted Coordinator::SubmitScript(const Request& request, std::string* reply, 
 }
 
 Submitted Coordinator::SubmitCompound(const Request& request, const Turn& turn) {
-  const uint64_t id = parts_.ids.Next();
+  const uint64_t id = request.id != 0 ? request.id : parts_.ids.Next();
   Job job{LocateGroup(parts_, request, id, turn),
           *request.consistency,
           request.deadline_ms,

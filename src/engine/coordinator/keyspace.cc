@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/hash.h"
 #include "coordinator/far_counts.h"
 #include "membership/round_trip.h"
 #include "resp/errors.h"
@@ -14,6 +15,7 @@ namespace {
 constexpr uint64_t kFlushRoomMs = 10;    // so far ahead of the cluster's time a flush is at first;
 constexpr uint32_t kLateFlushesMax = 5;  // after each that has come too late, four times as far
 constexpr uint32_t kFlushTimesMax = 100;
+constexpr uint64_t kHoldHeartbeats = 4;
 constexpr uint64_t kSuspendedAfterMs = 1000;
 // With sites, the first step of a flush may wait for long leases, and has a longer timeout.
 constexpr uint64_t kFarLeasesEndMs = 2 * Leases::kFarMsMax;
@@ -32,8 +34,15 @@ bool MajorityEverywhere(const std::set<Peer>& peers, const ClusterView& view) {
 
 Keyspace::Keyspace(const Parts& parts, uint64_t seed) : parts_(parts), random_(seed) {}
 
+bool Keyspace::Runs(const CommandRow& row) {
+  constexpr std::string_view kNames[] = {"scan",    "clusterscan", "cluster|getkeysinslot",
+                                         "keys",    "randomkey",   "dbsize",
+                                         "flushdb", "flushall"};
+  return std::ranges::count(kNames, row.name) > 0;
+}
+
 Submitted Keyspace::Submit(const Request& request, const Turn& turn, Then then) {
-  const uint64_t id = NewNumber();
+  const uint64_t id = request.id != 0 ? request.id : NewNumber();
   Job& job = jobs_[id];
   job.id = id;
   job.then = std::move(then);
@@ -51,9 +60,8 @@ Submitted Keyspace::Submit(const Request& request, const Turn& turn, Then then) 
   } else if (name == "flushdb" || name == "flushall") {
     job.what = Job::What::kFlush;
     job.dbs = name == "flushall" ? UINT16_MAX : static_cast<uint16_t>(1u << request.db);
-    const bool leases = parts_.settings.lease_ms != 0 && turn.view->members().size() > 1;
-    job.times = leases ? 0 : 1;
-    if (leases && turn.topology().HasSites()) job.step_ms += kFarLeasesEndMs;
+    StartFlush(job, turn);
+    return {false, 0, id};
   }
   if (job.what == Job::What::kKeys && !ReadArguments(request, &job)) {
     Finish(job, turn);  // with the error
@@ -101,7 +109,9 @@ void Keyspace::ForJobs(const Act& act) {
 
 void Keyspace::OnLinkDown(Peer peer, const Turn& turn) {
   ForJobs([&](Job& job) {
-    if (job.open.contains(peer)) Begin(job, turn);
+    if (!job.open.contains(peer)) return;
+    // Another watermark would be a second flush.
+    if (job.round != Job::Round::kInstall || job.hold == 0) Begin(job, turn);
   });
 }
 
@@ -128,11 +138,8 @@ void Keyspace::OnDeadline(Job& job, const Turn& turn) {
   job.deadline_ms = turn.now_ms + (waits ? job.step_ms : parts_.settings.hedge_ms_max);
   if (asks_others) return Begin(job, turn);
   if (job.what != Job::What::kFlush) return;
-  const Flush flush{job.step, job.dbs, job.flush_time};
-  for (Peer peer : turn.view->members()) {
-    if (peer != kSelf && turn.view->link_up(peer))
-      turn.out->sends.push_back({peer, turn.loop, flush});
-  }
+  const Flush flush = FlushOf(job, *turn.view);
+  SendFlush(flush, {turn.view->members().begin(), turn.view->members().end()}, turn);
   OnFlush(kOwnJob, flush, turn);
 }
 
@@ -144,6 +151,7 @@ void Keyspace::Finish(Job& job, const Turn& turn) {
 }
 
 void Keyspace::Refuse(Job& job, const Failure& failure, const Turn& turn) {
+  if (job.round != Job::Round::kSuspend) EndHold(job, turn);
   job.after = 0;
   job.failure = failure;
   job.Reply().Error(FailureText(failure));
@@ -219,59 +227,118 @@ void Keyspace::OnCountTell(Peer from, const CountTell& tell, const Turn& turn) {
 
 // --- flushes
 
-// At first without a time: so that nobody goes on to read what others do not show any more, no
-// leases are used or given until the flush is over, or has failed. Then with one.
+void Keyspace::StartFlush(Job& job, const Turn& turn) {
+  if (turn.view->is_alone()) {
+    job.after = parts_.flushes.Flush(job.dbs, std::nullopt, turn.now_ms).after;
+    parts_.events.ForgetCopies(turn);
+    job.Reply().Simple("OK");
+    return Finish(job, turn);
+  }
+  if (turn.view->peer_version() >= kVersionOfHolds)
+    job.hold = Hash64(std::to_string(parts_.clock.Name(turn.now_ms)), parts_.clock.actor()) | 1;
+  if (parts_.settings.lease_ms == 0) {
+    job.round = job.hold != 0 ? Job::Round::kHold : Job::Round::kInstall;
+  } else if (turn.topology().HasSites()) {
+    job.step_ms += kFarLeasesEndMs;
+  }
+  Next(job, turn);
+}
+
 void Keyspace::TellFlush(Job& job, const Turn& turn) {
   for (Peer peer : turn.view->members()) {
     if (turn.view->link_up(peer)) job.open.insert(peer);
+    const bool is_there = peer == kSelf || (turn.view->link_up(peer) && turn.view->alive(peer));
+    if (!is_there && job.round == Job::Round::kHold) job.absent.insert(peer);
   }
   if (!MajorityEverywhere(job.open, *turn.view)) return Fail(job, turn);
-  if (job.times > 0) {
+  if (job.round == Job::Round::kInstall) {
     const uint64_t time = FlushTime(job, turn);
-    if (turn.view->members().size() > 1 && !parts_.clock.MayHear(time, turn.now_ms)) {
+    if (!parts_.clock.MayHear(time, turn.now_ms)) {
       // Nobody would believe it, and this node's own clock would stay below it.
       if (job.flush_time != 0) return Fail(job, turn);
       return Refuse(job, {FailureReason::kClockAhead}, turn);
     }
     job.flush_time = time;
+    ++job.times;
   }
   job.answered.clear();
-  job.latest = 0;
-  const Flush flush{job.step, job.dbs, job.flush_time};
-  // From now on this node names later times than the flush's. Whoever heard one of them before the
-  // flush would not be before it any more, so it travels on the links of all loops.
-  const uint32_t lanes = job.flush_time == 0 ? 1 : parts_.settings.loops;
-  for (Peer peer : job.open) {
-    for (uint32_t lane = 0; lane < lanes && peer != kSelf; ++lane) {
-      turn.out->sends.push_back({peer, (turn.loop + lane) % parts_.settings.loops, flush});
-    }
+  job.latest = job.latest_of_absent = 0;
+  job.told_ms = turn.now_ms;
+  const Flush flush = FlushOf(job, *turn.view);
+  SendFlush(flush, job.open, turn);
+  // To install it takes long with a large cache, and the others' holds would lapse before these
+  // messages have left. GoOnWithInstall does it.
+  if (flush.time == 0 || flush.hold == 0) OnFlush(kOwnJob, flush, turn);
+}
+
+Flush Keyspace::FlushOf(const Job& job, const ClusterView& view) {
+  if (job.round == Job::Round::kSuspend) return {job.step, job.dbs};
+  if (job.round == Job::Round::kInstall) return {job.step, job.dbs, job.flush_time, job.hold};
+  Flush flush{.id = job.step, .dbs = job.dbs, .hold = job.hold, .begins_hold = true};
+  for (Peer peer : job.absent) {
+    if (view.IsMember(peer)) flush.absent.push_back(view.NumberOf(peer));
   }
+  return flush;
+}
+
+// A node without a hold must hear of the watermark before any later time, or the flush has to be
+// repeated. So it then travels on the links of all loops.
+void Keyspace::SendFlush(const Flush& flush, const std::set<Peer>& to, const Turn& turn) const {
+  const uint32_t lanes = flush.time != 0 && flush.hold == 0 ? parts_.settings.loops : 1;
+  for (Peer peer : to) {
+    for (uint32_t lane = 0; lane < lanes && peer != kSelf && turn.view->link_up(peer); ++lane)
+      turn.out->sends.push_back({peer, (turn.loop + lane) % parts_.settings.loops, flush});
+  }
+}
+
+// The flush has failed. If it has named a watermark, no node goes on without that.
+void Keyspace::EndHold(const Job& job, const Turn& turn) {
+  if (job.hold == 0) return;
+  const Flush flush{0, job.dbs, job.flush_time, job.hold};
+  SendFlush(flush, {turn.view->members().begin(), turn.view->members().end()}, turn);
   OnFlush(kOwnJob, flush, turn);
 }
 
-// A node that is alone names it, as the dot of a write: it may be ahead of a wall clock that was
-// set back, and what is written later has to be above it.
-//
-// Else at first ahead of the cluster's time, which everybody's clock follows, and a little of what
-// was named and heard: were it more, flushes that follow each other at once would drive the clocks
-// further and further ahead, until nobody believes them.
+// Heartbeats spread the watermark of a coordinator that has died before the holds lapse.
+uint64_t Keyspace::HoldMs(const Turn& turn) const {
+  return kHoldHeartbeats * parts_.settings.heartbeat_ms + turn.view->extra_timeout_ms();
+}
+
+// Ahead of the cluster's time, which everybody's clock follows, and a little of what was named and
+// heard: were it more, flushes that follow each other at once would drive the clocks further and
+// further ahead, until nobody believes them.
 uint64_t Keyspace::FlushTime(const Job& job, const Turn& turn) {
-  if (turn.view->members().size() == 1) return parts_.clock.Name(turn.now_ms);
   const uint64_t next = parts_.clock.Peek(turn.now_ms);
   const uint64_t away_ms = turn.view->longest_round_trip_ms();
   if (job.late_times > 0) return next + TimeOfMs(away_ms + (kFlushRoomMs << (2 * job.late_times)));
   return std::max(next + TimeOfMs(1), TimeOfMs(turn.time_ms + away_ms + kFlushRoomMs));
 }
 
+uint64_t Keyspace::BeginHold(const Flush& flush, const Turn& turn) {
+  DatabaseHolds::Hold hold{flush.dbs, turn.arrived_ms + HoldMs(turn)};
+  for (const uint64_t number : flush.absent) {
+    const std::optional<Peer> peer = turn.view->PeerNumbered(number);
+    if (peer.has_value() && !Sabotaged(parts_.settings.rules.refuse_absent))
+      hold.absent.push_back(*peer);
+  }
+  return parts_.flushes.Hold(flush.hold, std::move(hold));
+}
+
 void Keyspace::OnFlush(LinkId link, const Flush& flush, const Turn& turn) {
   const uint64_t suspended_ms = parts_.settings.request_timeout_ms + kSuspendedAfterMs +
                                 (turn.topology().HasSites() ? kSuspendedForSitesMs : 0);
   parts_.leases.Suspend(turn.steady_us + suspended_ms * 1000);
-  const bool may = !parts_.disk.failed() && parts_.clock.MayHear(flush.time, turn.now_ms);
-  if (link != kOwnJob && !may) return;
-  const auto here = flush.time == 0 ? FlushWatermarks::FlushedUpTo()
-                                    : parts_.flushes.Flush(flush.dbs, flush.time, turn.now_ms);
+  const bool may = link == kOwnJob || ((flush.begins_hold || !parts_.disk.failed()) &&
+                                       parts_.clock.MayHear(flush.time, turn.now_ms));
+  FlushWatermarks::FlushedUpTo here;
+  if (flush.begins_hold) {
+    here.clock = BeginHold(flush, turn);
+  } else {
+    if (may && flush.time != 0) here = parts_.flushes.Flush(flush.dbs, flush.time, turn.now_ms);
+    parts_.flushes.holds().End(flush.hold);
+  }
   if (here.has_risen) parts_.events.ForgetCopies(turn);
+  if (!may || flush.id == 0) return;
   if (link == kOwnJob) return OnFlushed(kSelf, {flush.id, here.clock}, turn);
   turn.out->answers.push_back({link, here.after, Flushed{flush.id, here.clock}});
 }
@@ -281,7 +348,8 @@ void Keyspace::OnFlushed(Peer from, const Flushed& flushed, const Turn& turn) {
   if (job == nullptr) return;
   if (from == kSelf) job->after = parts_.store.last_sequence();
   job->answered.insert(from);
-  job->latest = std::max(job->latest, flushed.clock);
+  uint64_t& latest = job->absent.contains(from) ? job->latest_of_absent : job->latest;
+  latest = std::max(latest, flushed.clock);
   const bool has_far_leases =
       turn.topology().HasSites() && !Sabotaged(parts_.settings.rules.far_leases);
   job->leases_end_us = turn.steady_us + Leases::AllEndedMs(has_far_leases) * 1000;
@@ -289,24 +357,57 @@ void Keyspace::OnFlushed(Peer from, const Flushed& flushed, const Turn& turn) {
   GoOnWithFlush(*job, turn);
 }
 
-// Who does not say that he has suspended his leases has one for so long at most, and cannot have
-// another from who has. Then everybody who can be reached is waited for: a flush that one of them
-// has not heard of would show old values there.
+// A node that does not say that it has suspended its leases has one for so long at most, and gets
+// no other from those that have. Clients are not held during this wait.
 void Keyspace::GoOnWithFlush(Job& job, const Turn& turn) {
-  const auto is_alive = [&](Peer peer) { return turn.view->alive(peer); };
-  const bool waits = job.times == 0 ? job.answered.size() < turn.view->members().size() &&
-                                          turn.steady_us < job.leases_end_us
-                                    : std::ranges::any_of(job.open, is_alive);
+  if (job.round == Job::Round::kHold) return GoOnWithHold(job, turn);
+  if (job.round == Job::Round::kInstall) return GoOnWithInstall(job, turn);
+  const bool waits =
+      job.answered.size() < turn.view->members().size() && turn.steady_us < job.leases_end_us;
   if (waits || !MajorityEverywhere(job.answered, *turn.view)) return;
-  if (job.times > 0 && job.latest <= job.flush_time) {
+  job.round = job.hold != 0 ? Job::Round::kHold : Job::Round::kInstall;
+  Next(job, turn);
+}
+
+// Each member either holds, or is known as absent to a majority of all replica sets.
+void Keyspace::GoOnWithHold(Job& job, const Turn& turn) {
+  const bool is_late = turn.now_ms >= job.told_ms + HoldMs(turn) / 2;
+  const size_t known = job.absent.size();
+  for (Peer peer : job.open) {
+    if (is_late || !turn.view->alive(peer)) job.absent.insert(peer);
+  }
+  if (job.absent.size() > known) return Begin(job, turn);
+  if (!std::ranges::includes(job.absent, job.open) || !MajorityEverywhere(job.answered, *turn.view))
+    return;
+  for (Peer peer : job.answered) job.absent.erase(peer);
+  job.round = Job::Round::kInstall;
+  Next(job, turn);
+}
+
+// Every node that can be reached is waited for, or it would go on showing old values.
+void Keyspace::GoOnWithInstall(Job& job, const Turn& turn) {
+  if (job.open.contains(kSelf)) return OnFlush(kOwnJob, FlushOf(job, *turn.view), turn);
+  const auto is_alive = [&](Peer peer) { return turn.view->alive(peer); };
+  if (std::ranges::any_of(job.open, is_alive) || !MajorityEverywhere(job.answered, *turn.view)) {
+    if (turn.now_ms < job.told_ms + parts_.settings.heartbeat_ms) return;
+    job.told_ms = turn.now_ms;  // a link may have broken, and be up again
+    return SendFlush(FlushOf(job, *turn.view), job.open, turn);
+  }
+  // Absent members have got no write past a majority that has held.
+  std::set<Peer> held = job.answered;
+  for (Peer peer : job.absent) held.erase(peer);
+  if (!MajorityEverywhere(held, *turn.view))
+    job.latest = std::max(job.latest, job.latest_of_absent);
+  if (job.latest <= job.flush_time || Sabotaged(parts_.settings.rules.repeat_lapsed)) {
     job.Reply().Simple("OK");
     return Finish(job, turn);
   }
-  // Under load a node often hears the flush's own time from a third node, before the flush. More
+  // A node without a hold may have a write above the watermark that was computed from a dead value.
+  // Under load it often just hears the flush's own time from a third node, before the flush. More
   // room would not help against that.
-  if (job.times > 0 && job.latest > job.flush_time + TimeOfMs(1)) ++job.late_times;
+  if (job.latest > job.flush_time + TimeOfMs(1)) ++job.late_times;
   if (job.times == kFlushTimesMax || job.late_times == kLateFlushesMax) return Fail(job, turn);
-  ++job.times;
+  if (job.hold != 0) job.round = Job::Round::kHold;
   Next(job, turn);
 }
 

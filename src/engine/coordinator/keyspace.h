@@ -9,12 +9,9 @@
 // [slot][place hash], and may be taken to another node. At LOCAL_QUORUM only the replicas of this
 // site count. At a level below a majority it reads only so many.
 //
-// A flush raises a database's watermark: versions named up to that time are dead everywhere. It is
-// above all that any quorum has acknowledged: a node whose clock was further already when it heard
-// of it may have taken what was computed from something dead, so then a later time is named. Who
-// missed it learns it from heartbeats and answers; a replica refuses a guarded write whose writer
-// did not know its watermark. If a write was overtaken on its way its primary waits for all answers
-// before it says what became of it (Primary::NobodySaw).
+// A flush raises a database's watermark: versions named up to that time are dead everywhere. Its
+// rounds suspend the leases, hold the databases, and install the watermark, which ends the hold.
+// docs/internals/flushes.md has the rules.
 //
 // Owned by its loop's Node.
 #ifndef KINDRED_COORDINATOR_KEYSPACE_H_
@@ -64,6 +61,9 @@ class Keyspace {
     Concluder& concluder;
   };
   Keyspace(const Parts& parts, uint64_t seed);
+
+  static bool Runs(const CommandRow& row);
+  bool idle() const { return jobs_.empty(); }
 
   // `then`: gets the reply in the place of a client.
   using Then = std::function<void(std::string reply, const Failure& failure, const Turn& turn)>;
@@ -124,11 +124,17 @@ class Keyspace {
     // Counts and flushes.
     int64_t total = 0;
     uint16_t dbs = 0;
-    uint32_t times = 0;       // how many the flush has named; 0: leases are being suspended
+    enum class Round : uint8_t { kSuspend, kHold, kInstall };
+    Round round = Round::kSuspend;
+    uint64_t hold = 0;        // its name; 0: a member is of a release without holds
+    std::set<Peer> absent;    // not waited for, so they may not hold
+    uint64_t told_ms = 0;     // when this round was last sent
+    uint32_t times = 0;       // how many the flush has named
     uint32_t late_times = 0;  // of them, those that some clock had left behind
     uint64_t flush_time = 0;  // the last of them
     std::set<Peer> answered;
     uint64_t latest = 0;  // of the clocks of those who heard it
+    uint64_t latest_of_absent = 0;
     // By then, on the steady clock, no lease is left that was given before somebody answered.
     uint64_t leases_end_us = 0;
 
@@ -168,7 +174,15 @@ class Keyspace {
   void Count(Job& job, const Turn& turn);
   void TickCounts(const Turn& turn);
   void CountOrWait(AskedCount asked, const Turn& turn);
+  void StartFlush(Job& job, const Turn& turn);
   void TellFlush(Job& job, const Turn& turn);
+  static Flush FlushOf(const Job& job, const ClusterView& view);
+  void SendFlush(const Flush& flush, const std::set<Peer>& to, const Turn& turn) const;
+  void EndHold(const Job& job, const Turn& turn);
+  uint64_t HoldMs(const Turn& turn) const;
+  uint64_t BeginHold(const Flush& flush, const Turn& turn);
+  void GoOnWithHold(Job& job, const Turn& turn);
+  void GoOnWithInstall(Job& job, const Turn& turn);
   uint64_t FlushTime(const Job& job, const Turn& turn);
   void GoOnWithFlush(Job& job, const Turn& turn);
   // --- scans (keyspace_scan.cc)

@@ -1,6 +1,7 @@
 #include "coordinator/transaction_run.h"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "absl/container/flat_hash_set.h"
@@ -350,6 +351,8 @@ void TransactionRun::Validate(const Turn& turn) {
 
 void TransactionRun::OnValidated(Votes&& votes, const Turn& turn) {
   CHECK(phase_ == Phase::kValidating);
+  // A key that is absent both times may have been written and flushed in between.
+  if (MeetsFlush()) return RestartAfterFlush(turn);
   std::vector<size_t> changed;
   for (auto& [key, record] : votes.records) {
     if (reads_.Matches(key, record)) continue;
@@ -366,13 +369,19 @@ void TransactionRun::Prepare(const Turn& turn) {
   Enter(Phase::kPreparing, {Phase::kComputing});
   CHECK(!computation_->is_void());
   CHECK(attempt_.prepared_keys == 0);
+  if (MeetsFlush()) return RestartAfterFlush(turn);
   const auto pops = [this](const Job& each) {
     const Commands::Command* const single = each.commands->single();
     return single != nullptr && IsDecidedPop(*single->row, parts_.settings.rules);
   };
   const bool is_one_share = reads_.size() <= Share::kKeysMax &&
                             turn.view->CommonVnode(reads_.keys().record_keys()).has_value();
-  if (!decision_.is_open() && (!is_one_share || std::ranges::any_of(jobs_, pops)))
+  // A flush on the way would end a tree that was named here, and leave the share's other keys.
+  const auto is_new_page = [this](size_t key) {
+    return IsPageKey(reads_.keys()[key]) && reads_.records()[key].empty();
+  };
+  if (!decision_.is_open() &&
+      (!is_one_share || !reads_.Where(is_new_page).empty() || std::ranges::any_of(jobs_, pops)))
     decision_.Open(ExtraTimeMs(effort(), turn), turn);
   if (!is_one_share) terms_.writer = parts_.events.TagParts(writer_);
   const bool checks_room = turn.view->peer_version() >= kOutlinesVersion &&
@@ -398,6 +407,8 @@ void TransactionRun::OnPrepared(Votes&& votes, const Turn& turn) {
     (IsLeased(key, turn) ? attempt_.leased : unleased).push_back(key);
   if (!unleased.empty() && !Sabotaged(parts_.settings.rules.check_reads))
     return Ask(Part::Step::kPrepare, std::move(unleased), &TransactionRun::OnPrepared, turn);
+  // Within one database, the primaries see to it that all shares are on the same side of a flush.
+  if (MeetsFlush() && !std::has_single_bit(Dbs())) return RestartAfterFlush(turn);
   // However long it has waited: to run out of time now would leave the outcome unknown.
   ExtendDeadline(&terms_.deadline_ms, turn);
   if (Dismiss(IsAbandoned, GaveWay(), turn)) return Restart(turn);
@@ -492,7 +503,34 @@ void TransactionRun::Fail(const JobResult& result, const Turn& turn) {
 
 // --- abort
 
+uint16_t TransactionRun::Dbs() const {
+  uint16_t dbs = 0;
+  for (const std::string& key : reads_.keys().record_keys()) dbs |= BitOfDb(DbOf(key));
+  return dbs;
+}
+
+bool TransactionRun::MeetsFlush() const {
+  const uint16_t dbs = parts_.flushes.HeldOrFlushedSince(flushes_);
+  return dbs != 0 && (dbs & Dbs()) != 0 && !Sabotaged(parts_.settings.rules.flush_reads);
+}
+
+// This is no contention, so its keys need no locks.
+void TransactionRun::RestartAfterFlush(const Turn& turn) {
+  TellVerdict(false, turn);
+  if ((parts_.flushes.holds().dbs() & Dbs()) != 0) {
+    return parts_.waits.UntilTick(
+        [self = shared_from_this()](const Turn& then) { self->RestartAfterFlush(then); });
+  }
+  flushes_ = parts_.flushes.count();
+  for (size_t key = 0; key < reads_.size(); ++key) {
+    if (!reads_.is_blind(key)) reads_.Forget(key);
+  }
+  ExtendDeadline(&terms_.deadline_ms, turn);
+  Restart(turn);
+}
+
 void TransactionRun::OnConflict(std::span<const size_t> keys, const Turn& turn) {
+  if (MeetsFlush()) return RestartAfterFlush(turn);
   // A blind share has waited in vain, most likely in a circle through another key of this run.
   const auto is_blind = [this](size_t key) { return reads_.is_blind(key); };
   if (std::ranges::any_of(keys, is_blind)) {

@@ -88,6 +88,10 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
   void Fail(const JobResult& result, const Turn& turn);
 
   // --- abort
+  uint16_t Dbs() const;  // of its keys, as a bit set
+  // Whether one of them was flushed since it began to read, or is about to be.
+  bool MeetsFlush() const;
+  void RestartAfterFlush(const Turn& turn);
   void OnConflict(std::span<const size_t> keys, const Turn& turn);
   void OnFailure(const JobResult& result, std::span<const size_t> keys, const Turn& turn);
   void OnFull(std::span<const size_t> keys, const Turn& turn);
@@ -107,6 +111,7 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
   uint32_t restarts_ = 0;
   uint32_t conflicts_ = 0;  // that have caused some of them
   uint32_t failed_validations_ = 0;
+  uint32_t flushes_ = parts_.flushes.count();  // before its records were read
   absl::btree_set<ScriptWants::Key> dropped_;  // keys that earlier attempts have found
   uint64_t after_ = 0;                         // see JobResult
 

@@ -132,8 +132,15 @@ void FrameReceiver::GuardOne(Stripe& stripe, const Entry& entry, const Turn& tur
   const uint64_t id = write.id, time = write.items.front().dot.time;
   const bool expires = IsExpiry(write.items.front(), record->record, turn.time_ms);
   const Rules& rules = deps_.rules;
-  GuardResult result = Guard(stripe, held->entries(), entry.vnode, std::move(write),
-                             deps_.clock.last(), {rules.grants, rules.guard, rules.outline_groups});
+  const bool is_held = !std::ranges::all_of(write.items, [this](const Guarded::Item& item) {
+    return deps_.flushes.holds().Admit(from_, DbOf(item.key), item.dot.time);
+  });
+  GuardResult result =
+      Guard(stripe, held->entries(), entry.vnode, std::move(write), deps_.clock.last(),
+            {.grants = rules.grants,
+             .guard = rules.guard,
+             .outlines = rules.outline_groups,
+             .is_held = is_held});
   using What = GuardResult::What;
   if (result.what == What::kRefused && !Sabotaged(rules.ack_only_taken))
     return Refuse(std::move(*result.refusal), result.after);

@@ -63,6 +63,7 @@ Submitted Node::Submit(Request request, std::string* reply, uint64_t now_ms) {
   if (request.row->check != nullptr && !request.row->check(request.args, writer)) {
     return {true, 0, 0};
   }
+  if (held_.is_active() && Holds(request, now_ms)) return {.id = request.id};
   const Turn turn = TurnAt(now_ms);
   request.deadline_ms += turn.view->extra_timeout_ms();
   request.db = turn.topology().databases().Stored(request.db);
@@ -165,6 +166,8 @@ void Node::OnPublishMessage(Peer from, LinkId link, Publish&& publish, const Tur
 }
 
 Submitted Node::SubmitCompound(Request request, std::string* reply, uint64_t now_ms) {
+  request.row = nullptr;  // by which a held one is known
+  if (held_.is_active() && Holds(request, now_ms)) return {.id = request.id};
   const Turn turn = TurnAt(now_ms);
   request.deadline_ms += turn.view->extra_timeout_ms();
   const DatabaseMap& databases = turn.topology().databases();
@@ -199,6 +202,7 @@ Submitted Node::Settled(const Submitted& submitted, std::string* reply, const Tu
 }
 
 void Node::Abandon(uint64_t id) {
+  held_.Abandon(id);
   coordinator_.Abandon(id);
   keyspace_.Abandon(id);
   search_->Abandon(id);
@@ -581,10 +585,11 @@ void Node::OnScanned(uint64_t ticket, Page page, uint64_t now_ms) {
 bool Node::WantsEndTurn() const {
   return coordinator_.WantsEndTurn() || frame_router_.WantsEndTurn() ||
          shared_.primaries().SenderOf(loop_).WantsFlush() || replies_.WantsFlush() ||
-         held_leases_.WantsEndTurn() || read_frames_.WantsEndTurn();
+         held_leases_.WantsEndTurn() || read_frames_.WantsEndTurn() || held_.WantsRelease();
 }
 
 void Node::EndTurn(uint64_t now_ms) {
+  ReleaseHeld(now_ms);
   do {
     const Turn turn = TurnAt(now_ms);
     while (coordinator_.WantsEndTurn()) {  // one that ends at once lets the next have its keys
@@ -610,6 +615,7 @@ void Node::FlushFrames(uint64_t now_ms) {
 void Node::OnTick(uint64_t now_ms) {
   shared_.cluster().OnLivenessTick(loop_, now_ms);
   if (loop_ == 0) shared_.disk().WatchLog(now_ms);
+  TickHolds(now_ms);
   const Turn turn = TurnAt(now_ms);
   DispatchEarly(turn);
   if (databases_ != turn.topology().databases()) shared_.events().ForgetCopies(turn);

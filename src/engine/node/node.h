@@ -41,6 +41,7 @@
 #include "message/outbox.h"
 #include "node/early_messages.h"
 #include "node/frame_receiver.h"
+#include "node/held_requests.h"
 #include "node/shared.h"
 #include "request/request.h"
 #include "routing/read_frames.h"
@@ -139,7 +140,7 @@ class Node {
     return frame_router_.size() + router_.size() + read_frames_.size() + reader_.size();
   }
   // Commands and transactions of this loop's clients that are on their way.
-  size_t client_requests() const { return coordinator_.client_requests(); }
+  size_t client_requests() const { return coordinator_.client_requests() + held_.size(); }
   // Whether clients have sent commands on keys since the last call.
   bool TakeHasClients() { return std::exchange(has_clients_, false); }
   bool delays_prepares() const { return !delayed_prepares_.empty(); }
@@ -147,6 +148,10 @@ class Node {
 
  private:
   Turn TurnAt(uint64_t now_ms);
+  // True: it waits for a flush or a swap, and has an id.
+  bool Holds(Request& request, uint64_t now_ms);
+  void ReleaseHeld(uint64_t now_ms);
+  void TickHolds(uint64_t now_ms);
   Submitted Settled(const Submitted& submitted, std::string* reply, const Turn& turn);
   Submitted SubmitPublish(const Request& request, std::string* reply, const Turn& turn);
   Submitted SubmitClientList(const Request& request, const Turn& turn);
@@ -250,6 +255,7 @@ class Node {
     Guarded guarded;
   };
   EarlyMessages early_;
+  HeldRequests held_{shared_.flushes().holds()};
   NextTick retry_delayed_{waits_, [this](const Turn& turn) { RetryDelayed(turn); }};
   DatabaseMap databases_;  // as of the last tick
   uint64_t steady_us_ = 0;

@@ -39,8 +39,8 @@ Shared::Shared(const Settings& settings, Store& store, const Identity& identity,
       roster_({store, clock_, cluster_, scripts_}, identity.roster),
       calls_(settings_, time_, eviction_, stripes_, clock_, flushes_),
       primaries_({settings_, store_, stripes_, clock_, cluster_, disk_, timeout_extension_,
-                  changes_, generations_, leases_, lease_keeper_, hints_, decisions_, calls_,
-                  scripts_, channels_, events_}),
+                  changes_, generations_, leases_, lease_keeper_, hints_, flushes_.holds(),
+                  decisions_, calls_, scripts_, channels_, events_}),
       indexes_(std::make_unique<Indexes>(
           Indexes::Deps{settings_, store, stripes_, flushes_, roster_}, identity.topology)),
       transactions_(std::make_unique<GroupQueue>(settings_)) {

@@ -44,10 +44,12 @@ std::vector<Record> Conclude(const std::vector<std::string>& keys, std::vector<R
   SortByTime(&groups);
   for (const UndecidedGroup& group : groups) {
     bool decided = false, dropped = false;
+    const bool outlives = OutlivesFlush(*group, flushed);
     for (const Guarded::Item& item : group->items) {
       const Dot& dot = item.dot;
       decided = decided || record_of(item).context.Covers(dot);
-      dropped = dropped || dot.time <= flushed(DbOf(item.key)) || IsOvertaken(record_of(item), dot);
+      dropped = dropped || (!outlives && dot.time <= flushed(DbOf(item.key))) ||
+                IsOvertaken(record_of(item), dot);
     }
     if (!group->decision.empty() || (dropped && !decided)) continue;
     for (const Guarded::Item& item : group->items) {
@@ -58,6 +60,12 @@ std::vector<Record> Conclude(const std::vector<std::string>& keys, std::vector<R
     records[i] = DropUpTo(std::move(records[i]), flushed(DbOf(keys[i])));
   }
   return records;
+}
+
+bool OutlivesFlush(const Guarded& group, const std::function<uint64_t(uint8_t db)>& flushed) {
+  return std::ranges::any_of(group.items, [&](const Guarded::Item& item) {
+    return item.flushed >= flushed(DbOf(item.key));
+  });
 }
 
 bool HasGroup(const std::vector<UndecidedGroup>& groups, const Guarded& group) {

@@ -30,6 +30,10 @@ std::vector<Record> Conclude(const std::vector<std::string>& keys, std::vector<R
                              std::vector<UndecidedGroup> groups,
                              const std::function<uint64_t(uint8_t db)>& flushed);
 
+// Whether it writes a database that has not been flushed since. If it was decided, that write must
+// not be lost, so a flush of its other keys does not drop it.
+bool OutlivesFlush(const Guarded& group, const std::function<uint64_t(uint8_t db)>& flushed);
+
 // By their names.
 bool HasGroup(const std::vector<UndecidedGroup>& groups, const Guarded& group);
 bool HasGroups(const std::vector<UndecidedGroup>& groups, const std::vector<UndecidedGroup>& some);

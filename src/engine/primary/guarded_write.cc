@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/excused.h"
+#include "primary/conclusion.h"
 #include "primary/held_grants.h"
 #include "store/keys.h"
 
@@ -164,6 +165,8 @@ GuardedWrite::Outcome GuardedWrite::Evaluate(const Turn& turn) {
 bool GuardedWrite::IsOverByFlush(const Turn& turn) const {
   CHECK(tally_.AllAnswered());
   CHECK(!tally_.Decided());
+  const auto watermark = [this](uint8_t db) { return deps_.stripe.flushed(db); };
+  if (is_kept_aside_ && OutlivesFlush(*message_, watermark)) return false;
   bool flushed = false;
   for (size_t i = 0; i < keys_.size(); ++i)
     flushed = flushed || keys_[i].dot.time <= deps_.stripe.flushed(DbOf(entries_[i]->key()));

@@ -103,7 +103,7 @@ bool Primary::TryAlone(CachedRecord& entry, const CommandRow& row, Args args, co
   const ClusterView& view = *turn.view;
   const bool may_write =
       view.has_single_copies() && !view.paused() && !parts_.cluster.IsDisplaced(entry.key());
-  if (!may_write || !disk_takes_all || entry.pins > 0) return false;
+  if (!may_write || !disk_takes_all || entry.pins > 0 || IsHeld({{&entry}})) return false;
   Draft draft(entry.record, call.now_ms);
   ++entry.pins;  // pages are looked up meanwhile
   RunOnKey(row, args, draft, call, false, reply);
@@ -165,6 +165,7 @@ void Primary::TakeReplicas(Work& work, const Turn& turn) {
 
 void Primary::Start(Work& work, const Turn& turn) {
   CHECK(!work.batch.empty());
+  if (AwaitsFlush(work, turn)) return;
   if (work.batch.front()->is_local) return StartLocal(work, turn);
   TakeReplicas(work, turn);
   if (!work.batch.front()->is_guarded) return StartUnguarded(work, turn);

@@ -222,6 +222,9 @@ class Primary final : private HeldGrants::Owner {
   void AnswerWritten(Work& work, const Turn& turn);
   void RunAgain(Work& work, const Turn& turn);
   void AwaitReplicas(Work& work, const Turn& turn);  // it starts anew with a later tick
+  bool IsHeld(std::span<CachedRecord* const> entries) const;
+  bool AwaitsFlush(Work& work, const Turn& turn);  // true: it starts anew with a later tick
+  bool IsFlushedSince(const std::string& decision, const BaseRecords& base) const;
   void GiveUpWrite(Work& work, bool taken);
   uint64_t Abandon(GuardedWrite& write, bool taken);
   PendingWrite* WriteAt(const SentFrame& frame, size_t index);  // null: it is over

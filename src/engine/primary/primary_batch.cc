@@ -85,6 +85,11 @@ void Primary::Compute(Work& work, bool validated, const Turn& turn) {
     return Write(work, {}, turn);
   }
   if (RefuseDisplaced(work, turn)) return;
+  if (Operation& share = *work.batch.front();
+      IsFlushedSince(share.job.commands->decision, work.base)) {
+    if (!share.answered) replier_.AnswerNil(share, turn);
+    return End(work);
+  }
   if (NeedsWorker(work, turn)) {
     // The next base may leave out the replica that differs, and the result would never fit.
     if (work.base.AnyDiffers()) return RewriteFirst(work, turn);
@@ -167,6 +172,7 @@ bool Primary::RefuseDisplaced(Work& work, const Turn& turn) {
 }
 
 void Primary::EndUnchanged(Work& work, bool validated, bool has_retry, const Turn& turn) {
+  if (AwaitsFlush(work, turn)) return;  // other nodes may have flushed what it has read
   // A part that only reads is kept like any other, so that its keys stay until all is decided.
   const Operation& first = *work.batch.front();
   const bool is_nil = first.reply.starts_with("*-1") || first.reply.starts_with('_');

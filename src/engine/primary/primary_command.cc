@@ -38,7 +38,7 @@ bool Primary::IsReady(const Consistency& consistency, const BaseRecords& base, u
                       const Turn& turn) {
   const ClusterView& view = *turn.view;
   const bool is_steady = !view.paused() && view.version() == parts_.cluster.view_version() &&
-                         !parts_.cluster.is_replaced();
+                         !parts_.cluster.is_replaced() && !IsHeld(base.entries());
   if (!is_steady || parts_.disk.failed() || parts_.disk.full()) return false;
 
   const ReplicaSet& replicas = view.ReplicasOf(vnode);

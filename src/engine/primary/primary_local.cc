@@ -32,7 +32,7 @@ void Primary::StartLocal(Work& work, const Turn& turn) {
 void Primary::WriteLocal(Work& work, const Turn& turn) {
   if (turn.view->paused() || work.replicas.epoch() != turn.view->dealt_epoch())
     return AwaitReplicas(work, turn);
-  if (RefuseDisplaced(work, turn)) return;
+  if (AwaitsFlush(work, turn) || RefuseDisplaced(work, turn)) return;
   Operation& operation = *work.batch.front();
   const Record& base = work.base[0];
   const Context& seen = operation.job.consistency.context.has_value()

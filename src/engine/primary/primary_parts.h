@@ -6,6 +6,7 @@
 #include "replica/changes.h"
 #include "replica/hints.h"
 #include "replica/leases.h"
+#include "request/database_holds.h"
 #include "request/settings.h"
 #include "script/scripts.h"
 #include "state/cache_generations.h"
@@ -35,6 +36,7 @@ struct PrimaryParts {
   Leases& leases;
   LeaseKeeper& lease_keeper;
   Hints& hints;
+  const DatabaseHolds& holds;
   Decisions& decisions;
   const CallMaker& calls;
   Scripts& scripts;

@@ -64,6 +64,7 @@ bool Primary::TryPrepare(const Job& part, const Share& share, uint64_t request,
   if (!std::ranges::all_of(entries, is_free) || part.deadline_ms <= turn.now_ms ||
       part.consistency.write.IsLocalQuorum() || !IsReady(part.consistency, base, vnode, turn))
     return false;
+  if (IsFlushedSince(part.commands->decision, base)) return false;
   const ReplicaSet& replicas = turn.view->ReplicasOf(vnode);
   PendingReply vote{.request = request,
                     .loop = turn.loop,

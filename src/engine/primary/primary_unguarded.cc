@@ -61,6 +61,7 @@ UnguardedWrite& Primary::BeginUnguarded(Work& work, const Turn& turn) {
 }
 
 void Primary::WriteUnguarded(Work& work, bool spread, const Turn& turn) {
+  if (AwaitsFlush(work, turn)) return;
   BeginUnguarded(work, turn).Send(spread, turn);
   EvaluateUnguarded(work, turn);
 }

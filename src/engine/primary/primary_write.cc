@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "primary/named_changes.h"
 #include "primary/primary.h"
+#include "request/decision_key.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -28,6 +29,7 @@ void Primary::Write(Work& work, std::vector<Change> changes, const Turn& turn) {
     EndRound(work);
     return AwaitReplicas(work, turn);
   }
+  if (AwaitsFlush(work, turn)) return;
   const bool alone = work.replicas.size() == 1;
   const uint64_t until =
       alone || Sabotaged(parts_.settings.rules.grants) ? UINT64_MAX : grants_.UntilOf(work.vnode);
@@ -146,6 +148,30 @@ void Primary::RunAgain(Work& work, const Turn& turn) {
 void Primary::AwaitReplicas(Work& work, const Turn& turn) {
   work.state = State::kAwaitsReplicas;
   LookAt(work, turn.now_ms);
+}
+
+bool Primary::IsHeld(std::span<CachedRecord* const> entries) const {
+  const uint16_t dbs = parts_.holds.dbs();
+  if (dbs == 0 || Sabotaged(parts_.settings.rules.hold_writes)) return false;
+  return std::ranges::any_of(entries, [dbs](const CachedRecord* entry) {
+    return (dbs & BitOfDb(DbOf(entry->key()))) != 0;
+  });
+}
+
+bool Primary::AwaitsFlush(Work& work, const Turn& turn) {
+  if (!IsHeld(work.base.entries())) return false;
+  EndRound(work);
+  AwaitReplicas(work, turn);
+  return true;
+}
+
+// Every share has later dots than its decision's name. So if a flush ends any share of a
+// transaction, this is true of each that comes after the flush.
+bool Primary::IsFlushedSince(const std::string& decision, const BaseRecords& base) const {
+  if (decision.empty() || Sabotaged(parts_.settings.rules.flush_shares)) return false;
+  uint64_t flushed = 0;
+  for (size_t i = 0; i < base.size(); ++i) flushed = std::max(flushed, base.FlushedOf(i));
+  return flushed != 0 && TimeOfDecision(decision) <= flushed;
 }
 
 PendingWrite* Primary::WriteAt(const SentFrame& frame, size_t index) {

@@ -48,6 +48,12 @@ bool IsOfQueueing(std::string_view decision) {
   return numbers.has_value() && (*numbers)[1] == kSinceOfQueueing;
 }
 
+uint64_t TimeOfDecision(std::string_view decision) {
+  const auto key = SplitRecordKey(decision);
+  const auto numbers = key.has_value() ? NumbersOf(key->key) : std::nullopt;
+  return numbers.has_value() ? (*numbers)[1] + (*numbers)[3] : 0;
+}
+
 std::string DoneExcusing(uint64_t epoch, std::span<const uint64_t> members) {
   std::string value = members.empty() ? "done" : fmt::format("done {:x}: ", epoch);
   for (const uint64_t member : members) value += fmt::format("{:x} ", member);

@@ -23,6 +23,8 @@ bool HasExtraTime(std::string_view decision, const Settings& settings, uint64_t 
 // and has then taken its keys in no order.
 inline constexpr uint64_t kSinceOfQueueing = UINT64_MAX;
 bool IsOfQueueing(std::string_view decision);
+// The `time` in a decision's record key; 0 if it has none.
+uint64_t TimeOfDecision(std::string_view decision);
 
 // What a decision holds after a commit. It may *excuse* members, by their NumberOfNode: in that
 // dealt epoch they are no replica of any share, so its collection does not wait for them.

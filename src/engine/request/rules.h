@@ -193,6 +193,15 @@ struct Rules {
   Rule fetch_outlines = true;    // a transaction fetches no value that it does not need,
   Rule fetch_values = true;      // and each that one of its commands needs
 
+  // Flushes and swaps (tests/sim/one_moment_test.cc).
+  Rule hold_writes = true;     // primaries name no write between a flush's hold and its watermark
+  Rule hold_clients = true;    // nor does a client's command begin
+  Rule refuse_absent = true;   // replicas take no write of a member that may not hold
+  Rule repeat_lapsed = true;   // a flush is repeated if a write has outrun its watermark
+  Rule flush_shares = true;    // no share is prepared after a flush that is later than its decision
+  Rule flush_reads = true;     // a transaction does not read on both sides of a flush
+  Rule drain_for_swap = true;  // commands end before any node swaps databases
+
   // Headers (tests/sim/headers_test.cc).
   Rule renew_headers = true;  // a header changes in the batch that changes its body
   Rule delete_bodies = true;  // and a body goes with its header

@@ -1,6 +1,7 @@
 #include "state/flush_watermarks.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "state/boot.h"
 
@@ -14,16 +15,19 @@ FlushWatermarks::FlushWatermarks(const Deps& deps, const Identity& identity) : d
   }
 }
 
-FlushWatermarks::FlushedUpTo FlushWatermarks::Flush(uint16_t dbs, uint64_t time, uint64_t now_ms) {
+FlushWatermarks::FlushedUpTo FlushWatermarks::Flush(uint16_t dbs, std::optional<uint64_t> time,
+                                                    uint64_t now_ms) {
   std::lock_guard flushing(mutex_);
   FlushedUpTo result{0, deps_.store.last_sequence()};
   std::vector<uint8_t> behind;
   for (uint8_t db = 0; db < Stripe::kDatabases; ++db) {
     if (((dbs >> db) & 1) == 0) continue;
-    if (time <= flushed(db)) {
-      result.clock = std::max(result.clock, flush_clocks_[db]);
-    } else {
+    if (!time.has_value() || *time > flushed(db)) {
       behind.push_back(db);
+    } else {
+      // A later flush may have ended what this one would have missed.
+      const uint64_t clock = flush_clocks_[db];
+      result.clock = std::max(result.clock, clock <= flushed(db) ? std::min(clock, *time) : clock);
     }
   }
   if (behind.empty()) return result;
@@ -33,21 +37,47 @@ FlushWatermarks::FlushedUpTo FlushWatermarks::Flush(uint16_t dbs, uint64_t time,
   locks.reserve(stripes.size());
   for (uint32_t i = 0; i < stripes.size(); ++i) locks.emplace_back(stripes[i].mutex());
   const uint64_t clock = deps_.clock.last();
-  deps_.clock.Hear(time, now_ms);
+  const uint64_t watermark = time.has_value() ? *time : deps_.clock.Name(now_ms);
+  deps_.clock.Hear(watermark, now_ms);
+  // Before the long part, during which a hold may lapse.
+  for (uint8_t db : behind) {
+    flush_clocks_[db] = holds_.LatestOf(db).value_or(clock);
+    result.clock = std::max(result.clock, flush_clocks_[db]);
+    counts_[db] = count() + 1;
+  }
   for (uint8_t db : behind) {
     // Durable before anything shows it: the stripes' batches are queued behind it. And no slot
     // is counted between it and their flushes.
-    result.after = deps_.store.Commit(FlushedBatch(db, time));
-    flush_clocks_[db] = clock;
+    result.after = deps_.store.Commit(FlushedBatch(db, watermark));
     for (uint32_t i = 0; i < stripes.size(); ++i) {
-      result.after = std::max(result.after, stripes[i].Flush(db, time));
+      result.after = std::max(result.after, stripes[i].Flush(db, watermark));
     }
-    flushed_[db].store(time, std::memory_order_release);
-    deps_.hints.Flush(db, time);
+    flushed_[db].store(watermark, std::memory_order_release);
+    deps_.hints.Flush(db, watermark);
   }
   flushes_.fetch_add(1, std::memory_order_release);
-  result.clock = std::max(result.clock, clock);
   return result;
+}
+
+uint64_t FlushWatermarks::Hold(uint64_t name, DatabaseHolds::Hold hold) {
+  const uint16_t dbs = hold.dbs;
+  holds_.Set(name, std::move(hold));
+  // A loop that has not seen the hold names or takes its write before it unlocks the stripe.
+  for (uint32_t i = 0; i < deps_.stripes.size(); ++i) {
+    const std::lock_guard passed(deps_.stripes[i].mutex());
+  }
+  const uint64_t clock = deps_.clock.last();
+  holds_.NoteClock(dbs, clock);
+  return clock;
+}
+
+// In this order, because a hold ends after its flush.
+uint16_t FlushWatermarks::HeldOrFlushedSince(uint32_t count) const {
+  uint16_t dbs = holds_.dbs();
+  for (uint8_t db = 0; db < Stripe::kDatabases; ++db) {
+    if (counts_[db] > count) dbs |= BitOfDb(db);
+  }
+  return dbs;
 }
 
 void FlushWatermarks::Learn(uint8_t db, uint64_t time, const Turn& turn) {

@@ -9,9 +9,11 @@
 #include <atomic>
 #include <cstdint>
 #include <mutex>
+#include <optional>
 #include <vector>
 
 #include "replica/hints.h"
+#include "request/database_holds.h"
 #include "request/turn.h"
 #include "state/dot_clock.h"
 #include "state/event_feed.h"
@@ -41,18 +43,28 @@ class FlushWatermarks {
     uint64_t after = 0;      // the sequence to wait for
     bool has_risen = false;  // false: it was there already
   };
-  FlushedUpTo Flush(uint16_t dbs, uint64_t time, uint64_t now_ms);
+  // Without a time it names one at that moment, which suits a node that is alone.
+  FlushedUpTo Flush(uint16_t dbs, std::optional<uint64_t> time, uint64_t now_ms);
+  // Begins a hold. Returns a time up to which this node has named or taken writes.
+  // REQUIRES: no stripe's lock is held.
+  uint64_t Hold(uint64_t name, DatabaseHolds::Hold hold);
+  DatabaseHolds& holds() { return holds_; }
+  const DatabaseHolds& holds() const { return holds_; }
   // A peer knows of a flush. REQUIRES: no stripe's lock is held.
   void Learn(uint8_t db, uint64_t time, const Turn& turn);
 
   uint64_t flushed(uint8_t db) const { return flushed_[db].load(std::memory_order_acquire); }
   std::vector<uint64_t> flushed() const;                                       // by database
   uint32_t count() const { return flushes_.load(std::memory_order_acquire); }  // in this life
+  // The databases that are held, or were flushed since count() was `count`.
+  uint16_t HeldOrFlushedSince(uint32_t count) const;
 
  private:
   const Deps deps_;
   std::array<std::atomic<uint64_t>, Stripe::kDatabases + 1> flushed_{};  // the own one's stays 0
   std::atomic<uint32_t> flushes_{0};
+  std::array<std::atomic<uint32_t>, Stripe::kDatabases> counts_{};  // after their last flushes
+  DatabaseHolds holds_;
   std::mutex mutex_;
   std::array<uint64_t, Stripe::kDatabases> flush_clocks_{};  // guarded by mutex_
 };

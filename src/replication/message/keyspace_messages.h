@@ -46,11 +46,16 @@ struct CountTell {
   };
   std::vector<Number> by_db;
 };
-// Raises the flush watermark of databases; answered with what the replica's clock was before.
+// Suspends leases. With a time, it raises the flush watermark of databases. The answer has a time
+// up to which the node has named or taken writes that did not know of the flush.
 struct Flush {
   uint64_t id = 0;
   uint16_t dbs = 0;  // bit set
   uint64_t time = 0;
+  // Extension: begins the hold of this name (request/database_holds.h), or else ends it.
+  uint64_t hold = 0;
+  bool begins_hold = false;
+  std::vector<uint64_t> absent = {};  // members, by their NumberOfNode
 };
 struct Flushed {
   uint64_t id = 0;

@@ -294,6 +294,21 @@ void Extension(auto& io, Is<Forwarded> auto& forwarded) {
 inline bool HasExtension(const ScanAsk& ask) { return !ask.vnodes.empty(); }
 void Extension(auto& io, Is<ScanAsk> auto& ask) { io.Blob("vnodes", ask.vnodes); }
 
+inline bool HasExtension(const Flush& flush) {
+  return flush.hold != 0 || flush.begins_hold || !flush.absent.empty();
+}
+void Extension(auto& io, Is<Flush> auto& flush) {
+  io.Id(flush.hold);
+  io.Flag("holds", flush.begins_hold);
+  io.List("absent", flush.absent, [](auto& each, auto& node) { each.Number("", node); });
+}
+
+inline bool HasExtension(const Freeze& freeze) { return freeze.drains || freeze.resumes; }
+void Extension(auto& io, Is<Freeze> auto& freeze) {
+  io.Flag("drains", freeze.drains);
+  io.Flag("resumes", freeze.resumes);
+}
+
 inline bool HasExtension(const SnapshotRead& read) { return read.wants_digests; }
 void Extension(auto& io, Is<SnapshotRead> auto& read) { io.Flag("digests", read.wants_digests); }
 

@@ -91,6 +91,10 @@ struct Freeze {
   uint64_t id = 0;
   std::string gone = {};  // the id of the one who is replaced
   bool pauses = false;
+  // Extension, for SWAPDB, in place of the above. With `drains` clients' new commands wait, and the
+  // answer does until the earlier ones have ended. `resumes` ends that, and has no answer.
+  bool drains = false;
+  bool resumes = false;
 };
 struct Frozen {
   uint64_t id = 0;

@@ -52,7 +52,7 @@ std::optional<Answered> ReasonAgainst(const Stripe& stripe, const CachedRecord& 
                                       uint32_t vnode, const Guarded& guarded, Guarded::Item& item,
                                       uint64_t clock, const GuardRules& rules) {
   // What it was computed from is no longer so, if its writer has not heard of a flush.
-  const bool flushed = item.flushed < stripe.flushed(DbOf(entry.key()));
+  const bool flushed = rules.is_held || item.flushed < stripe.flushed(DbOf(entry.key()));
   const bool takes =
       !flushed && MayTake(stripe, entry, vnode, item.dot, item.base, rules, guarded.concluded);
   // A part was made for one value, which an expiry may have buried here already.

@@ -27,6 +27,7 @@ struct GuardRules {
   Rule guard = true;
   Rule outlines = true;          // replica/undecided_groups.h
   bool is_only_replica = false;  // then it needs no grant
+  bool is_held = false;          // for a flush, which refuses this writer
 };
 
 // Whether a replica with this entry may take a version with this dot, computed from `base` and by a

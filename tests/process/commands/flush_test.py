@@ -1,9 +1,9 @@
-"""FLUSHALL while clients write: what was there before it is gone, and what is counted afterwards
-begins at nothing."""
+"""FLUSHALL, FLUSHDB and SWAPDB while clients write: each takes effect at one moment."""
 
 import threading
 
 from kindred import SLOWNESS, Cluster, ReplyError, run, wait_until
+from repeating import repeating
 
 FLUSHES = 30
 
@@ -93,6 +93,80 @@ def test_a_cluster_forgets_what_was_counted_before(directory):
 
 def test_a_single_server_forgets_what_was_counted_before(directory):
     flush_while_counting(directory, nodes=1)
+
+
+def flush_once_beside(servers, command, work):
+    with repeating([(server, work) for server in servers * (6 // len(servers))]) as wait_for, \
+            servers[0].client() as client:
+        wait_for(2)
+        assert client(command) == "OK"
+        wait_for(2)
+
+
+def expect_no_half(servers, client, command):
+    names = []
+
+    def write_pair(writer, name):
+        assert writer("mset", f"a{name}", 1, f"b{name}", 1) == "OK"
+        names.append(name)
+
+    flush_once_beside(servers, command, write_pair)
+    assert set(client.pipeline([("exists", f"a{name}", f"b{name}") for name in names])) == {0, 2}
+
+
+def expect_nothing_carried_over(servers, client, command):
+    client("mset", *(word for i in range(6) for word in (f"old{i}", 1)))
+    flush_once_beside(servers, command, lambda copier, name: copier("copy", f"old{name[0]}", f"copy{name}"))
+    assert client("keys", "*") == []
+
+
+def expect_one_restart(servers, client, command):
+    client("set", "n", 10**9)
+    counts = []
+    flush_once_beside(servers, command, lambda counter, _: counts.append(counter("incr", "n")))
+    assert sorted(count for count in counts if count < 10**9) == list(range(1, int(client("get", "n")) + 1))
+
+
+def expect_one_moment(servers, times):
+    with servers[-1].client() as client:
+        for command in ("flushall", "flushdb") * times:
+            for expect in (expect_no_half, expect_nothing_carried_over, expect_one_restart):
+                expect(servers, client, command)
+
+
+def test_a_flush_is_one_moment_on_three_nodes(directory):
+    expect_one_moment(Cluster(directory).start().servers, times=3)
+
+
+def test_a_flush_is_one_moment_on_a_single_node(directory):
+    expect_one_moment(Cluster(directory, 1).start().servers, times=2)
+
+
+def test_a_flush_is_one_moment_on_five_nodes_and_with_one_down(directory):
+    cluster = Cluster(directory, 5).start()
+    expect_one_moment(cluster.servers, times=8)
+    cluster[4].kill()
+    cluster.wait_ready(alive=4)
+    expect_one_moment(cluster.servers[:4], times=3)
+
+
+def test_no_node_shows_the_old_database_after_another_has_shown_the_new(directory):
+    cluster = Cluster(directory).start()
+    seen = [0]
+
+    def read(reader, _):
+        before = seen[-1]
+        now = int(reader("get", "generation") or 0)
+        assert now >= before
+        if now > before:
+            seen.append(now)
+
+    with repeating([(server, read) for server in cluster.servers * 2]), cluster[1].client() as client:
+        client("select", 1)
+        for generation in range(1, 21):
+            assert client("set", "generation", generation) == "OK"
+            assert client("swapdb", 0, 1) == "OK"
+            wait_until(lambda wanted=generation: wanted in seen)
 
 
 if __name__ == "__main__":

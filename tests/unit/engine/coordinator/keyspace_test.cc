@@ -362,6 +362,7 @@ TEST_F(ClusterKeyspaceTest, DbSizeAsksAnotherReplicaWhenOneIsLost) {
 
 TEST_F(ClusterKeyspaceTest, AFlushDoesNotWaitForWhoHasFallenSilent) {
   const Submitted submitted = Submit({"FLUSHALL"}, &reply_);
+  for (const auto& [peer, hold] : Sent<Flush>()) Answer(peer, Flushed{hold.id, 0});
   const auto told = Sent<Flush>();
   ASSERT_EQ(told.size(), 2u);
   Answer(1, Flushed{told[0].second.id, 0});
@@ -372,6 +373,37 @@ TEST_F(ClusterKeyspaceTest, AFlushDoesNotWaitForWhoHasFallenSilent) {
     node_->OnTick(now_ms_);
   }
   EXPECT_EQ(ReplyTo(submitted), "+OK\r\n");
+}
+
+TEST_F(ClusterKeyspaceTest, ALinkThatBreaksDoesNotRepeatAFlush) {
+  const Submitted submitted = Submit({"FLUSHALL"}, &reply_);
+  for (const auto& [peer, hold] : Sent<Flush>()) Answer(peer, Flushed{hold.id, 0});
+  const Flush install = Sent<Flush>().at(0).second;
+  node_->OnLinkDown(2, now_ms_);
+  Answer(1, Flushed{install.id, 0});
+  EXPECT_EQ(ReplyTo(submitted), "+OK\r\n");
+  EXPECT_EQ(shared_->flushes().flushed(0), install.time);
+}
+
+TEST_F(ClusterKeyspaceTest, AFlushThatLosesItsMajorityEndsItsHold) {
+  const Submitted submitted = Submit({"FLUSHALL"}, &reply_);
+  EXPECT_NE(shared_->flushes().holds().dbs(), 0);
+  for (const Peer peer : {1, 2}) node_->OnLinkDown(peer, now_ms_);
+  EXPECT_TRUE(ReplyTo(submitted).ends_with("nothing was done\r\n"));
+  EXPECT_EQ(shared_->flushes().holds().dbs(), 0);
+}
+
+TEST_F(ClusterKeyspaceTest, CommandsWaitForAHoldOfTheirDatabaseUntilItLapses) {
+  consistency_.read = Level::Local();
+  Receive(1, Flush{.id = 1, .dbs = 2, .hold = 7, .begins_hold = true});
+  EXPECT_TRUE(Submit({"GET", "k"}, &reply_).done);
+  Receive(1, Flush{.id = 2, .dbs = 1, .hold = 8, .begins_hold = true});
+  const Submitted held = Submit({"GET", "k"}, &reply_);
+  ASSERT_FALSE(held.done);
+  node_->OnTick(now_ms_ += 4 * settings_.heartbeat_ms - 1);
+  EXPECT_EQ(ReplyTo(held), "");
+  node_->OnTick(++now_ms_);
+  EXPECT_EQ(ReplyTo(held), "$-1\r\n");
 }
 
 class ClusterFlushTest : public NodeFixture {
@@ -386,6 +418,8 @@ class ClusterFlushTest : public NodeFixture {
     reply->clear();
     const Submitted submitted = Submit({"FLUSHALL"}, reply);
     uint64_t time = 0;
+    for (const auto& [peer, hold] : Sent<kindred::Flush>()) Answer(peer, Flushed{hold.id, last_});
+    for (const Outbox::Reply& each : node_->outbox().replies) *reply = each.bytes;
     for (const auto& [peer, flush] : Sent<kindred::Flush>()) {
       time = flush.time;
       Answer(peer, Flushed{flush.id, last_});
@@ -413,6 +447,7 @@ class FlushFromManyLoopsTest : public NodeFixture {
  protected:
   void SetUp() override {
     settings_.loops = 3;
+    settings_.unknown_peer_version = kOldestMessageVersion;  // so nothing is held
     Start(3);
     for (const Peer peer : {1, 2}) {
       for (const uint32_t loop : {1, 2}) shared_->cluster().OnLinkUp(peer, loop, now_ms_);

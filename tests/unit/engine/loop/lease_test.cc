@@ -489,7 +489,10 @@ TEST_F(FlushUnderLeases, SuspendsThemFirst) {
   Answer(2, Flushed{first[0].second.id, 0});
   const auto second = Sent<Flush>();
   ASSERT_EQ(second.size(), 2u);
-  EXPECT_NE(second[0].second.time, 0u);
+  EXPECT_TRUE(second[0].second.begins_hold);
+  for (const auto& [peer, hold] : second) Answer(peer, Flushed{hold.id, 0});
+  EXPECT_NE(Sent<Flush>().at(0).second.time, 0u);
+  node_->OnTick(now_ms_);
   EXPECT_NE(shared_->flushes().flushed(0), 0u);
 }
 

@@ -58,7 +58,7 @@ class ConclusionTest : public testing::Test {
     for (const Guarded& group : groups) kept.push_back(std::make_shared<Guarded>(group));
     std::vector<std::string> values;
     for (const Record& record :
-         Conclude(keys_, shown_, kept, [this](uint8_t) { return flushed_; })) {
+         Conclude(keys_, shown_, kept, [this](uint8_t db) { return db == 0 ? flushed_ : 0; })) {
       const Version* newest = Newest(record);
       values.push_back(newest == nullptr ? "nothing" : newest->payload);
     }
@@ -119,6 +119,12 @@ TEST_F(ConclusionTest, AnEarlierGroupLivesOnIfTheLaterOneIsDropped) {
 TEST_F(ConclusionTest, AFlushOfOneWriteEndsAllThatDoesNotShow) {
   flushed_ = 10;
   EXPECT_EQ(Concluded({GroupAt(kOld, 10, {0, 1})}), (Values{"nothing", "nothing", "nothing"}));
+}
+
+TEST_F(ConclusionTest, AFlushOfOneDatabaseLeavesTheWriteToAnother) {
+  keys_[1] = RecordKeyOf({5, 1, 1, "a"});
+  flushed_ = 20;
+  EXPECT_EQ(Concluded({GroupAt(kOld, 10, {0, 1})}), (Values{"nothing", "in 11", "nothing"}));
 }
 
 TEST_F(ConclusionTest, WhatIsDroppedIsNotInTheContext) {

@@ -1,0 +1,52 @@
+// How clients' commands wait for a flush or a swap (request/database_holds.h).
+#include <string>
+#include <utility>
+
+#include "node/node.h"
+
+namespace kindred {
+namespace {
+
+// What the Coordinator or the Keyspace runs.
+bool IsOnData(const Request& request) {
+  if (request.row == nullptr) return true;
+  const CommandRow& row = *request.row;
+  if (row.kind == RowKind::kKeyspace) return Keyspace::Runs(row);
+  return row.channel_use == 0 && (row.acl & kAclSearch) == 0 && !ScriptLibrary::Has(row);
+}
+
+}  // namespace
+
+bool Node::Holds(Request& request, uint64_t now_ms) {
+  if (!IsOnData(request) || Sabotaged(shared_.settings().rules.hold_clients)) return false;
+  if (request.id == 0) request.id = ids_.Next();
+  return held_.TryAdd(request, view().topology().databases(), now_ms);
+}
+
+void Node::ReleaseHeld(uint64_t now_ms) {
+  if (!held_.WantsRelease()) return;
+  held_.Release(now_ms, [&](Request request, bool is_abandoned) {
+    const uint64_t id = request.id;
+    const bool is_compound = request.row == nullptr;
+    // Nobody would get what it pops.
+    if (is_abandoned && !is_compound && (request.row->flags & kFlagBlocking) != 0) return;
+    std::string reply;
+    const Submitted ran = is_compound ? SubmitCompound(std::move(request), &reply, now_ms)
+                                      : Submit(std::move(request), &reply, now_ms);
+    if (ran.done) {
+      outbox_.replies.push_back({id, ran.after, std::move(reply), ran.lookups, ran.failure});
+    } else if (is_abandoned) {
+      Abandon(id);
+    }
+  });
+}
+
+void Node::TickHolds(uint64_t now_ms) {
+  DatabaseHolds& holds = shared_.flushes().holds();
+  holds.Lapse(now_ms - shared_.timeout_extension().MoreMs(now_ms));
+  ReleaseHeld(now_ms);
+  if (holds.drains() && coordinator_.client_requests() == 0 && keyspace_.idle())
+    holds.NoteDrained(loop_);
+}
+
+}  // namespace kindred

@@ -1,0 +1,328 @@
+// Flushes, swaps and commands on several keys each take effect at one moment
+// (docs/internals/flushes.md). MOMENT_SEEDS in the environment runs more seeds.
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+#include <functional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "families/families.h"
+#include "store/keys.h"
+#include "tests/sim/operator.h"
+#include "tests/sim/sabotage.h"
+#include "tests/sim/store_history.h"
+
+namespace kindred {
+namespace {
+
+class MomentStory {
+ public:
+  using Multi = std::vector<StoreCommand>;
+  using Draw = Multi (MomentStory::*)();
+
+  MomentStory(uint64_t seed, WorldOptions options) : op(seed, Varied(seed, options)) {
+    op.Wait(0.3);
+  }
+
+  // So that nodes hear of a thing at different times.
+  void DelayLinks() {
+    for (size_t from = 0; from < world.size(); ++from) {
+      for (const size_t to : op.AllBut({from}))
+        world.SetLinkFault(from, to, {.delay_us = Below(4) == 0 ? Below(15'000) : 0});
+    }
+  }
+
+  // Returns its number.
+  size_t Send(
+      size_t node, const Multi& multi, const std::function<void()>& then = [] {}) {
+    const size_t number = calls.size();
+    calls.push_back({multi, world.now_us()});
+    ++open_;
+    const auto done = [this, number, then](const std::string& reply) {
+      if (reply.starts_with('-')) {
+        error_ = calls[number].commands[0].words[0] + ": " + reply;
+      } else {
+        calls[number].reply = reply;
+        calls[number].end = world.now_us();
+      }
+      --open_;
+      then();
+    };
+    Submit(node, multi, done);
+    return number;
+  }
+
+  void AddClient(size_t node, Draw draw, uint64_t pause_us = 3000) {
+    world.After(1 + Below(pause_us), [=, this] {
+      if (!is_over_) Send(node, (this->*draw)(), [=, this] { AddClient(node, draw, pause_us); });
+    });
+  }
+
+  Multi Write() {
+    const std::string value = std::to_string(100 * calls.size());
+    const auto [one, other] = TwoKeys();
+    return OneOf({{{0, {"incr", one}}},
+                  {{0, {"mset", one, value, other, value}}},
+                  {{0, {"copy", one, other, "replace"}}},
+                  {{0, {"incr", one}}, {0, {"incr", other}}}});
+  }
+  Multi Read() { return OneOf({{{0, {"get", TwoKeys().first}}}, {{0, {"mget", "a", "b", "c"}}}}); }
+  Multi OnBoth() {
+    const auto [one, other] = TwoKeys();
+    return OneOf({{{1, {"incr", one}}},
+                  {{0, {"move", one, "1"}}},
+                  {{1, {"move", one, "0"}}},
+                  {{0, {"incr", one}}, {1, {"incr", other}}},
+                  {{0, {"get", one}}, {1, {"get", other}}}});
+  }
+  Multi OnAllKeys() {
+    const std::string value = std::to_string(calls.size());
+    return OneOf({{{0, {"mset", "a", value, "b", value, "c", value}}},
+                  {{0, {"mget", "a", "b", "c"}}},
+                  {{0, {"del", "a", "b", "a", "c"}}}});
+  }
+  Multi Flush() { return OneOf({{{0, {"flushall"}}}, {{0, {"flushdb"}}}}); }
+  Multi Swap() { return OneOf({{{0, {"swapdb", "0", "1"}}}, {{0, {"swapdb", "1", "0"}}}}); }
+
+  // What has gone wrong; empty: nothing.
+  std::string RunFor(double seconds) {
+    op.Wait(seconds);
+    is_over_ = true;
+    if (!op.WaitUntil([this] { return open_ == 0; }, 10)) return "a command hangs";
+    const std::string wrong = CheckStoreHistory(calls);
+    return wrong.empty() ? error_ : wrong;
+  }
+
+  // Until a message of this kind is sent.
+  template <typename M>
+  bool RunUntilSent(const std::function<bool(const M&)>& is_it) {
+    bool is_sent = false;
+    world.on_message = [&](const Message& message) {
+      is_sent = is_sent || (message.Is<M>() && is_it(message.Get<M>()));
+    };
+    for (int i = 0; i < 2'000'000 && !is_sent; ++i) world.RunUntil(world.now_us() + 1);
+    world.on_message = nullptr;
+    return is_sent;
+  }
+
+  std::string KeyWithPrimary(size_t node) {
+    std::string key = "k";
+    while (world.node(node).node().RouteOf(key) != kSelf) key += "k";
+    return key;
+  }
+
+  uint64_t Below(uint64_t bound) { return world.random().Below(bound); }
+
+  Operator op;
+  World& world = op.world();
+  std::vector<StoreCall> calls;
+
+ private:
+  static WorldOptions Varied(uint64_t seed, WorldOptions options) {
+    options.loops = seed % 3 == 0;
+    return options;
+  }
+
+  Multi OneOf(const std::vector<Multi>& all) { return all[Below(all.size())]; }
+  std::pair<std::string, std::string> TwoKeys() {
+    const std::string names = "abc";
+    const uint64_t one = Below(3);
+    return {names.substr(one, 1), names.substr((one + 1 + Below(2)) % 3, 1)};
+  }
+
+  void Submit(size_t node, const Multi& multi, const TestNode::Done& done) {
+    static constexpr CommandRow kSwap{.name = "swapdb", .arity = 3, .kind = RowKind::kKeyspace};
+    const Consistency consistency;
+    Request request{.consistency = &consistency,
+                    .deadline_ms = world.NowMs(node) + Settings().request_timeout_ms,
+                    .atomicity = Atomicity::kAuto,
+                    .connection = calls.size(),
+                    .multi = multi.size() > 1};
+    std::vector<std::vector<std::string_view>> views;
+    views.reserve(multi.size());
+    for (const auto& [db, words] : multi) {
+      request.row = words[0] == "swapdb" ? &kSwap : NodeCommands().Find(words[0]);
+      request.args = views.emplace_back(words.begin(), words.end());
+      request.db = db;
+      request.commands.push_back({request.row, request.args, db});
+    }
+    if (request.multi || request.row->name == "move")
+      return world.node(node).SubmitCompound(request, world.NowMs(node), done);
+    request.commands.clear();
+    world.node(node).Submit(request, world.NowMs(node), done);
+  }
+
+  size_t open_ = 0;
+  bool is_over_ = false;
+  std::string error_;
+};
+
+void AddMixedClients(MomentStory& story, size_t nodes) {
+  for (const MomentStory::Draw draw :
+       {&MomentStory::Write, &MomentStory::Read, &MomentStory::OnBoth}) {
+    story.AddClient(story.Below(nodes), draw);
+    story.AddClient(story.Below(nodes), draw);
+  }
+}
+
+std::string FlushesWhileHealthy(uint64_t seed, const Rules& rules) {
+  MomentStory story(seed, Operator::Servers(seed % 2 == 0 ? 3 : 5, rules));
+  story.DelayLinks();
+  AddMixedClients(story, story.world.size());
+  story.AddClient(0, &MomentStory::Flush, 200'000);
+  story.AddClient(1, &MomentStory::Flush, 400'000);
+  return story.RunFor(1.5);
+}
+
+std::string FlushesWhileOneIsDown(uint64_t seed, const Rules& rules) {
+  MomentStory story(seed, Operator::Servers(seed % 2 == 0 ? 3 : 5, rules));
+  story.DelayLinks();
+  story.world.CrashNode(story.world.size() - 1);
+  story.op.Wait(1);
+  AddMixedClients(story, story.world.size() - 1);
+  story.AddClient(0, &MomentStory::Flush, 50'000);
+  return story.RunFor(1.5);
+}
+
+std::string SwapsAndFlushes(uint64_t seed, const Rules& rules) {
+  MomentStory story(seed, Operator::Servers(seed % 2 == 0 ? 3 : 5, rules));
+  story.DelayLinks();
+  AddMixedClients(story, story.world.size());
+  story.AddClient(story.Below(3), &MomentStory::Swap, 100'000);
+  story.AddClient(story.Below(3), &MomentStory::Flush, 800'000);
+  return story.RunFor(1.5);
+}
+
+// The flush does not reach node 2, which goes on writing. Node 1 gets the watermark late.
+std::string FlushPastAPrimary(uint64_t seed, const Rules& rules) {
+  Rules stays_primary = rules;
+  stays_primary.route_around = false;
+  MomentStory story(seed, Operator::Servers(3, stays_primary));
+  const std::string key = story.KeyWithPrimary(2);
+  story.op.SetCut({0}, {2}, true);
+  story.op.Wait(1);
+  story.world.SetLinkFault(0, 1, {.delay_us = 60'000});
+  story.Send(0, {{0, {"flushall"}}});
+  for (int i = 0; i < 30; ++i) {
+    story.Send(2, {{0, {"incr", key}}});
+    story.op.Wait(0.02);
+  }
+  return story.RunFor(0);
+}
+
+// The holds of two nodes lapse before the watermark reaches them.
+std::string FlushAfterALapse(uint64_t seed, const Rules& rules) {
+  MomentStory story(seed, Operator::Servers(3, rules));
+  const std::string key = story.KeyWithPrimary(2);
+  story.op.Ask(2, {"set", key, "100"});
+  for (const size_t node : {1, 2}) story.world.SetLinkFault(0, node, {.delay_us = 200'000});
+  story.Send(0, {{0, {"flushall"}}}, [&] {
+    story.world.After(1, [&] { story.Send(2, {{0, {"get", key}}}); });
+  });
+  if (!story.RunUntilSent<Flush>([](const Flush& flush) { return flush.time != 0; }))
+    return "no watermark is sent";
+  story.op.Wait(0.08);
+  for (const size_t node : {1, 2})
+    story.world.node(node).shared().flushes().holds().Lapse(UINT64_MAX);
+  if (story.op.Ask(2, {"incr", key}) != ":101\r\n") return "the hold has not lapsed";
+  return story.RunFor(2);
+}
+
+std::string NodeJoins(uint64_t seed, const Rules& rules) {
+  const size_t members = 1 + seed % 2;
+  MomentStory story(seed, Operator::Servers(members, rules, /*joiner=*/true));
+  for (size_t client = 0; client < 4; ++client)
+    story.AddClient(client % members, &MomentStory::OnAllKeys);
+  // The members' links to it come up a moment after it has joined.
+  for (size_t node = 0; node < members; ++node)
+    story.world.SetLinkFault(node, members, {.refuses = true});
+  story.op.Join(members, 0);
+  if (!story.op.WaitUntil([&] { return story.op.view(0).members().size() > members; }, 2))
+    return "it has not joined";
+  story.op.Wait(0.03);
+  for (size_t node = 0; node < members; ++node) story.world.SetLinkFault(node, members, {});
+  return story.RunFor(0.7);
+}
+
+// A reads x under a lease and writes y. B overwrites x before A is decided. So A comes first, and
+// no client may see B without it.
+std::string LaterWriteOvertakes(uint64_t seed, const Rules& rules) {
+  MomentStory story(seed, Operator::Servers(3, rules));
+  const std::string x = story.KeyWithPrimary(1), y = story.KeyWithPrimary(2);
+  story.Send(0, {{0, {"mset", x, "1", y, "0"}}});
+  for (int i = 0; i < 20; ++i) {
+    story.op.Wait(0.01);
+    for (const size_t node : {0, 1, 2}) story.Send(node, {{0, {"mget", x, y}}});
+  }
+  const size_t a = story.Send(0, {{0, {"copy", x, y, "replace"}}});
+  const auto decides = [](const Guarded& write) {
+    return DbOf(write.items[0].key) == kOwnDatabase;
+  };
+  const auto prepares = [](const Guarded& write) { return !write.decision.empty(); };
+  if (!story.RunUntilSent<Guarded>(prepares) || !story.RunUntilSent<Guarded>(decides))
+    return "A is not decided";
+  story.world.PauseNode(0, 250'000);
+  const size_t b = story.Send(1, {{0, {"set", x, "2"}}});
+  story.op.WaitUntil([&] { return !story.calls[b].reply.empty(); }, 1);
+  if (!story.calls[a].reply.empty()) return "B has not overtaken A";
+  for (const size_t node : {1, 2}) {
+    story.Send(node, {{0, {"get", y}}});
+    story.Send(node, {{0, {"mget", x, y}}});
+    story.Send(node, {{0, {"get", x}}, {0, {"get", y}}});
+  }
+  return story.RunFor(0);
+}
+
+void ExpectOneMoment(std::string (*story)(uint64_t, const Rules&)) {
+  const char* const seeds = std::getenv("MOMENT_SEEDS");  // NOLINT(concurrency-mt-unsafe)
+  for (uint64_t seed = 1; seed <= (seeds == nullptr ? 12 : std::stoull(seeds)); ++seed) {
+    const std::string wrong = story(seed, {});
+    ASSERT_TRUE(wrong.empty()) << "seed " << seed << ": " << wrong;
+  }
+}
+
+TEST(OneMoment, FlushesInAHealthyCluster) { ExpectOneMoment(FlushesWhileHealthy); }
+TEST(OneMoment, FlushesWhileANodeIsDown) { ExpectOneMoment(FlushesWhileOneIsDown); }
+TEST(OneMoment, AFlushThatMissesAPrimary) { ExpectOneMoment(FlushPastAPrimary); }
+TEST(OneMoment, ALapsedHoldCarriesNoValueOver) { ExpectOneMoment(FlushAfterALapse); }
+TEST(OneMoment, Swaps) { ExpectOneMoment(SwapsAndFlushes); }
+TEST(OneMoment, CommandsOnSeveralKeysWhileANodeJoins) { ExpectOneMoment(NodeJoins); }
+TEST(OneMoment, NoClientSeesAWriteWithoutTheTransactionBeforeIt) {
+  ExpectOneMoment(LaterWriteOvertakes);
+}
+
+TEST(OneMoment, TheCheckFindsHalfATransactionAndASecondFlush) {
+  const StoreCall flush{{{0, {"flushall"}}}, 1, 9, "+OK\r\n"};
+  const auto incr = [](uint64_t at) {
+    return StoreCall{{{0, {"incr", "a"}}}, at, at + 1, ":1\r\n"};
+  };
+  EXPECT_EQ(CheckStoreHistory({flush, incr(2), incr(4)}), "");
+  EXPECT_NE(CheckStoreHistory({flush, incr(2), incr(4), incr(6)}), "");
+  EXPECT_NE(CheckStoreHistory({flush,
+                               {{{0, {"mset", "a", "1", "b", "1"}}}, 2, 3, "+OK\r\n"},
+                               {{{0, {"del", "a", "b"}}}, 10, 11, ":1\r\n"}}),
+            "");
+}
+
+TEST(OneMomentSabotage, OfFlushes) {
+  EXPECT_TRUE(IsCaughtWithin(300, &Rules::hold_writes, FlushesWhileHealthy));
+  EXPECT_TRUE(IsCaughtWithin(300, &Rules::hold_clients, FlushesWhileHealthy));
+  EXPECT_TRUE(IsCaughtWithin(300, &Rules::flush_shares, FlushesWhileHealthy));
+  EXPECT_TRUE(IsCaughtWithin(300, &Rules::flush_reads, FlushesWhileHealthy));
+  EXPECT_TRUE(IsCaughtWithin(20, &Rules::refuse_absent, FlushPastAPrimary));
+  EXPECT_TRUE(IsCaughtWithin(20, &Rules::repeat_lapsed, FlushAfterALapse));
+}
+
+TEST(OneMomentSabotage, OfSwaps) {
+  EXPECT_TRUE(IsCaughtWithin(100, &Rules::hold_clients, SwapsAndFlushes));
+  EXPECT_TRUE(IsCaughtWithin(100, &Rules::drain_for_swap, SwapsAndFlushes));
+}
+
+TEST(OneMomentSabotage, OfReadsBehindATransaction) {
+  EXPECT_TRUE(IsCaughtWithin(20, &Rules::confirm_undecided, LaterWriteOvertakes));
+}
+
+}  // namespace
+}  // namespace kindred
