@@ -10,18 +10,38 @@
 
 #include <memory>
 #include <mutex>
+#include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "s3/s3_connection.h"
+#include "s3/s3_credentials_provider.h"
 #include "s3/s3_xml.h"
 
 namespace kindred {
 
+inline constexpr char kIfAbsent[] = "if-none-match: *";
+
+struct S3Request {
+  std::string method;
+  S3Url object;
+  S3Query query = {};
+  std::vector<std::string> headers = {};  // "name: value"
+  std::string_view body = {};             // outlives the request
+  // One more header. It is left out if the server says that it does not implement it.
+  std::string condition = {};
+  // One short attempt, even after Ctrl-C.
+  bool is_best_effort = false;
+};
+
 class S3Client {
  public:
   explicit S3Client(S3Settings settings) : settings_(std::move(settings)) {}
+
+  const S3Settings& settings() const { return settings_; }
+  bool HasDroppedConditions();
 
   absl::StatusOr<S3Response> Send(const S3Request& request);
   // All pages of the listing that `query` asks for, of the keys that begin with that of `prefix`.
@@ -29,11 +49,13 @@ class S3Client {
 
  private:
   absl::StatusOr<S3Response> SendOnce(const S3Request& request);
-  absl::Status WithContext(const S3Request& request, const absl::Status& status) const;
+  absl::StatusOr<S3Response> Exchange(const S3Request& request, const S3Credentials& credentials);
 
   const S3Settings settings_;
+  S3CredentialsProvider credentials_{settings_};
   std::mutex mutex_;
-  std::vector<S3Connection> idle_;  // guarded by mutex_
+  std::vector<S3Connection> idle_;            // guarded by mutex_, as is:
+  std::set<std::string> dropped_conditions_;  // as in "PUT if-match"
 };
 
 absl::Status MalformedS3Reply(const S3Url& object);

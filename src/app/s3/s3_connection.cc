@@ -5,11 +5,10 @@
 
 #include <algorithm>
 
+#include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/hex.h"
 #include "base/number.h"
-#include "fmt/format.h"
-#include "s3/s3_signature.h"
 #include "tools/interrupt.h"
 
 namespace kindred {
@@ -27,22 +26,11 @@ CURL* NewCurl() {
   return initialized == CURLE_OK ? curl_easy_init() : nullptr;
 }
 
-bool HasBody(const S3Request& request) {
+bool HasBody(const CurlRequest& request) {
   return request.method == "PUT" || request.method == "POST";
 }
 
-CurlHeaders HeadersOf(const S3Settings& settings, const S3Request& request) {
-  std::vector<std::string> lines = request.headers;
-  const std::string body_hash = Sha256Hex(request.body);
-  // S3 checks the body against it. libcurl 7.88 does not add it.
-  lines.push_back("x-amz-content-sha256: " + body_hash);
-  if (HasBody(request)) lines.emplace_back("content-type: application/octet-stream");
-  if (!settings.session_token.empty())
-    lines.push_back("x-amz-security-token: " + settings.session_token);
-  if (!CanCurlSign(request.query)) {
-    lines = WithSignature(settings, request.method, settings.HttpUrl(request.object, request.query),
-                          lines, body_hash, std::time(nullptr));
-  }
+CurlHeaders HeadersOf(const std::vector<std::string>& lines) {
   curl_slist* list = nullptr;
   for (const std::string& line : lines) list = curl_slist_append(list, line.c_str());
   return {list, curl_slist_free_all};
@@ -55,14 +43,16 @@ size_t OnResponseBytes(char* bytes, size_t, size_t size, void* target) {
   return size;
 }
 
-int OnTransferProgress(void*, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
-  return IsInterrupted() ? 1 : 0;
+// libcurl 7.88 reports success if the connection ends within the headers.
+size_t OnHeaderLine(char* bytes, size_t, size_t size, void* has_all_headers) {
+  const std::string_view line(bytes, size);
+  bool& has_all = *static_cast<bool*>(has_all_headers);
+  has_all = line == "\r\n" || line == "\n" || (has_all && !line.starts_with("HTTP/"));
+  return size;
 }
 
-void SetSigningOptions(CURL* curl, const S3Settings& settings) {
-  curl_easy_setopt(curl, CURLOPT_AWS_SIGV4, fmt::format("aws:amz:{}:s3", settings.region).c_str());
-  curl_easy_setopt(curl, CURLOPT_USERNAME, settings.access_key.c_str());
-  curl_easy_setopt(curl, CURLOPT_PASSWORD, settings.secret_key.c_str());
+int OnTransferProgress(void*, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
+  return IsInterrupted() ? 1 : 0;
 }
 
 void SetConnectionOptions(CURL* curl, const S3Settings& settings) {
@@ -80,7 +70,7 @@ void SetConnectionOptions(CURL* curl, const S3Settings& settings) {
   curl_easy_setopt(curl, CURLOPT_UPLOAD_BUFFERSIZE, kS3BufferBytes);
 }
 
-void SetRequestOptions(CURL* curl, const S3Request& request) {
+void SetRequestOptions(CURL* curl, const CurlRequest& request) {
   curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, request.method.c_str());
   if (request.method == "HEAD") curl_easy_setopt(curl, CURLOPT_NOBODY, 1L);
   if (HasBody(request)) {
@@ -89,12 +79,21 @@ void SetRequestOptions(CURL* curl, const S3Request& request) {
     curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE_LARGE,
                      static_cast<curl_off_t>(request.body.size()));
   }
+  if (request.bypasses_proxy) curl_easy_setopt(curl, CURLOPT_PROXY, "");
   if (request.is_best_effort) {
     curl_easy_setopt(curl, CURLOPT_TIMEOUT, kS3BestEffortS);
   } else {
+    curl_easy_setopt(curl, CURLOPT_TIMEOUT, request.timeout_s);
     curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, OnTransferProgress);
     curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L);
   }
+}
+
+// `range` is "bytes FIRST-LAST/SIZE".
+bool FillsRange(const std::string& body, const std::string& range) {
+  const std::vector<std::string> words = absl::StrSplit(range, absl::ByAnyChar(" -/"));
+  if (words.size() != 4) return false;
+  return ParseInt64(words[2]).value_or(0) - ParseInt64(words[1]).value_or(0) < std::ssize(body);
 }
 
 void ReadResponseHeaders(CURL* curl, S3Response* response) {
@@ -110,6 +109,10 @@ void ReadResponseHeaders(CURL* curl, S3Response* response) {
   response->writer = header(kS3WriterHeader);
   response->bucket_region = header("x-amz-bucket-region");
   response->content_length = std::max<int64_t>(0, ParseInt64(header("content-length")).value_or(0));
+  const std::string range = header("content-range");
+  response->is_delimited =
+      range.empty() ? !header("content-length").empty() || !header("transfer-encoding").empty()
+                    : FillsRange(response->body, range);
   const time_t now = curl_getdate(header("date").c_str(), nullptr);
   const time_t modified = curl_getdate(header("last-modified").c_str(), nullptr);
   if (modified > 0 && now > modified) response->age_s = now - modified;
@@ -134,20 +137,27 @@ std::string NewS3WriterId() {
   return HexEncode(id);
 }
 
+bool S3Response::has_transient_status() const {
+  constexpr int kStatuses[] = {408, 429, 500, 502, 503, 504};
+  return std::ranges::count(kStatuses, http_status) > 0;
+}
+
 S3Connection::S3Connection() : curl_(NewCurl(), curl_easy_cleanup) {}
 
 absl::StatusOr<S3Response> S3Connection::Send(const S3Settings& settings,
-                                              const S3Request& request) {
+                                              const CurlRequest& request) {
   CURL* curl = curl_.get();
   if (curl == nullptr) return absl::FailedPreconditionError("libcurl cannot be initialized");
-  const CurlHeaders headers = HeadersOf(settings, request);
+  const CurlHeaders headers = HeadersOf(request.headers);
   S3Response response;
   char details[CURL_ERROR_SIZE] = "";
-  if (CanCurlSign(request.query)) SetSigningOptions(curl, settings);
+  bool has_all_headers = false;
   SetConnectionOptions(curl, settings);
   SetRequestOptions(curl, request);
-  curl_easy_setopt(curl, CURLOPT_URL, settings.HttpUrl(request.object, request.query).c_str());
+  curl_easy_setopt(curl, CURLOPT_URL, request.url.c_str());
   curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers.get());
+  curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, OnHeaderLine);
+  curl_easy_setopt(curl, CURLOPT_HEADERDATA, &has_all_headers);
   curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, OnResponseBytes);
   curl_easy_setopt(curl, CURLOPT_WRITEDATA, &response.body);
   curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, details);
@@ -155,6 +165,7 @@ absl::StatusOr<S3Response> S3Connection::Send(const S3Settings& settings,
   if (code == CURLE_OK) ReadResponseHeaders(curl, &response);
   curl_easy_reset(curl);  // the connection stays open
   if (code != CURLE_OK) return TransferError(code, details);
+  if (!has_all_headers) return absl::UnavailableError("the reply is cut off");
   return response;
 }
 

@@ -1,5 +1,5 @@
-// One HTTP connection to S3. libcurl signs and sends a request once, and follows no redirect.
-// Blocks on the network; one thread at a time.
+// One HTTP connection to S3, or to the source of its credentials. libcurl sends a request once, and
+// follows no redirect. Blocks on the network; one thread at a time.
 #ifndef KINDRED_S3_S3_CONNECTION_H_
 #define KINDRED_S3_S3_CONNECTION_H_
 
@@ -20,14 +20,14 @@ inline constexpr char kS3WriterHeader[] = "x-amz-meta-kindred-writer";
 // A random value for it.
 std::string NewS3WriterId();
 
-struct S3Request {
+struct CurlRequest {
   std::string method;
-  S3Url object;
-  S3Query query = {};
+  std::string url;
   std::vector<std::string> headers = {};  // "name: value"
   std::string_view body = {};             // outlives the request
-  // One short attempt, even after Ctrl-C.
-  bool is_best_effort = false;
+  bool is_best_effort = false;            // it is short, and goes on after Ctrl-C
+  long timeout_s = 0;                     // 0: it may take as long as it makes progress
+  bool bypasses_proxy = false;
 };
 
 struct S3Response {
@@ -42,6 +42,11 @@ struct S3Response {
   std::string bucket_region;
   uint64_t content_length = 0;
   int64_t age_s = 0;  // of the object, by the server's clock
+  // The body ends where the headers say. If they do not say, it may have been cut off.
+  bool is_delimited = false;
+
+  bool is_success() const { return http_status / 100 == 2; }
+  bool has_transient_status() const;
 };
 
 class S3Connection {
@@ -50,7 +55,7 @@ class S3Connection {
 
   // An error means that no whole response has arrived. Unavailable: another attempt may get one.
   // Cancelled: Ctrl-C.
-  absl::StatusOr<S3Response> Send(const S3Settings& settings, const S3Request& request);
+  absl::StatusOr<S3Response> Send(const S3Settings& settings, const CurlRequest& request);
 
  private:
   std::unique_ptr<void, void (*)(void*)> curl_;

@@ -1,5 +1,6 @@
 // A lock in a bucket. Its object is empty or absent while it is free. The holder rewrites it every
 // few seconds, and another process takes it over when that has stopped. All writes are conditional.
+// If the server has no conditions, the last of two writers gets the lease.
 //
 // A holder that stalls can lose the lease at any moment, so it must also never replace an object.
 //
@@ -30,10 +31,12 @@ class S3Lease {
   absl::Status Confirm();
 
  private:
-  // The condition of the write that takes it.
+  // Returns the object's ETag; empty if there is no object.
   absl::StatusOr<std::string> AwaitFree(const OnWarning& on_warning);
-  absl::Status Write(const std::string& condition, const std::string& text, bool is_best_effort);
-  void RewriteIfHeld(const std::string& text);
+  // On the condition that the object has that ETag, or is absent.
+  absl::Status Write(const std::string& etag, const std::string& text, bool is_best_effort);
+  // The error is that of the write.
+  absl::Status RewriteIfHeld(const std::string& text);
   // Each differs from the last, and so does its ETag.
   std::string NextText();
   void KeepRenewing();
@@ -41,10 +44,12 @@ class S3Lease {
   const std::shared_ptr<S3Client> client_;
   const S3Url object_;
   const std::string holder_ = NewS3WriterId();
-  std::thread renewer_;  // runs while it is held
+  bool may_be_held_ = false;  // also after an interrupted Acquire
+  std::thread renewer_;       // runs while it is held
   std::mutex mutex_;
   std::condition_variable released_;
-  bool is_released_ = false;  // guarded by mutex_, as is:
+  bool is_released_ = false;  // guarded by mutex_, as are:
+  bool needs_bare_etags_ = false;
   uint64_t writes_ = 0;
 };
 

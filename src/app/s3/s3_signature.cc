@@ -3,7 +3,6 @@
 #include <openssl/hmac.h>
 #include <openssl/sha.h>
 
-#include <algorithm>
 #include <map>
 
 #include "absl/strings/str_split.h"
@@ -22,8 +21,6 @@ std::string SigningHmac(std::string_view key, absl::string_view text) {
   return digest;
 }
 
-}  // namespace
-
 std::string Sha256Hex(std::string_view bytes) {
   std::string digest(SHA256_DIGEST_LENGTH, '\0');
   SHA256(reinterpret_cast<const uint8_t*>(bytes.data()), bytes.size(),
@@ -31,19 +28,21 @@ std::string Sha256Hex(std::string_view bytes) {
   return HexEncode(digest);
 }
 
-bool CanCurlSign(const S3Query& query) {
-  return std::ranges::none_of(
-      query, [](const auto& each) { return each.second.find('+') != std::string::npos; });
-}
+}  // namespace
 
-std::vector<std::string> WithSignature(const S3Settings& settings, std::string_view method,
-                                       std::string_view url, std::vector<std::string> headers,
-                                       std::string_view body_hash, std::time_t now) {
+std::vector<std::string> WithSignature(const S3Credentials& credentials, std::string_view region,
+                                       std::string_view method, std::string_view url,
+                                       std::vector<std::string> headers, std::string_view body,
+                                       std::time_t now) {
   url.remove_prefix(url.find("//") + 2);
   const size_t path = url.find('/'), query = url.find('?');
   const std::string time = fmt::format("{:%Y%m%dT%H%M%SZ}", fmt::gmtime(now));
   headers.push_back(fmt::format("host: {}", url.substr(0, path)));
   headers.push_back("x-amz-date: " + time);
+  const std::string body_hash = Sha256Hex(body);
+  headers.push_back("x-amz-content-sha256: " + body_hash);
+  if (!credentials.session_token.empty())
+    headers.push_back("x-amz-security-token: " + credentials.session_token);
 
   std::map<std::string, std::string> sorted;
   for (const std::string& line : headers)
@@ -53,18 +52,18 @@ std::vector<std::string> WithSignature(const S3Settings& settings, std::string_v
     lines += fmt::format("{}:{}\n", name, value);
     names += (names.empty() ? "" : ";") + name;
   }
-  const std::string request =
-      fmt::format("{}\n{}\n{}\n{}\n{}\n{}", method, url.substr(path, query - path),
-                  url.substr(query + 1), lines, names, body_hash);
+  const std::string request = fmt::format(
+      "{}\n{}\n{}\n{}\n{}\n{}", method, url.substr(path, query - path),
+      query == std::string_view::npos ? "" : url.substr(query + 1), lines, names, body_hash);
 
-  const std::string scope = fmt::format("{:.8}/{}/s3/aws4_request", time, settings.region);
-  std::string key = "AWS4" + settings.secret_key;
+  const std::string scope = fmt::format("{:.8}/{}/s3/aws4_request", time, region);
+  std::string key = "AWS4" + credentials.secret_key;
   for (const absl::string_view step : absl::StrSplit(scope, '/')) key = SigningHmac(key, step);
   const std::string text =
       fmt::format("AWS4-HMAC-SHA256\n{}\n{}\n{}", time, scope, Sha256Hex(request));
   headers.push_back(fmt::format(
       "authorization: AWS4-HMAC-SHA256 Credential={}/{}, SignedHeaders={}, Signature={}",
-      settings.access_key, scope, names, HexEncode(SigningHmac(key, text))));
+      credentials.access_key, scope, names, HexEncode(SigningHmac(key, text))));
   return headers;
 }
 

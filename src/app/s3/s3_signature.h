@@ -1,5 +1,5 @@
-// Signature Version 4, only for the requests that libcurl gets wrong. libcurl 8.14, which Debian 13
-// has, signs %2B in a query as a space, and the continuation tokens of AWS contain plus signs.
+// Signature Version 4. That of libcurl does not serve: 8.14 signs %2B in a query as a space, and
+// 7.88 misorders a header whose name begins with that of another, as those for encryption do.
 // Pure functions.
 #ifndef KINDRED_S3_S3_SIGNATURE_H_
 #define KINDRED_S3_S3_SIGNATURE_H_
@@ -13,16 +13,12 @@
 
 namespace kindred {
 
-std::string Sha256Hex(std::string_view bytes);
-
-// The answer is the same for all versions of libcurl, so that one test covers them all.
-bool CanCurlSign(const S3Query& query);
-
 // Returns `headers` and those of the signature. Each is "name: value", with the name in lower case.
-// REQUIRES: `url` is from S3Settings::HttpUrl, and has a query
-std::vector<std::string> WithSignature(const S3Settings& settings, std::string_view method,
-                                       std::string_view url, std::vector<std::string> headers,
-                                       std::string_view body_hash, std::time_t now);
+// REQUIRES: `url` is from S3Settings::HttpUrl
+std::vector<std::string> WithSignature(const S3Credentials& credentials, std::string_view region,
+                                       std::string_view method, std::string_view url,
+                                       std::vector<std::string> headers, std::string_view body,
+                                       std::time_t now);
 
 }  // namespace kindred
 

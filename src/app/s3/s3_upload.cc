@@ -16,7 +16,8 @@ constexpr size_t kPartsInFlightMax = 3;  // beyond that Append waits
 
 }  // namespace
 
-size_t S3Upload::PartBytes(size_t index) {
+size_t S3Upload::PartBytes(const S3Settings& settings, size_t index) {
+  if (settings.part_bytes != 0) return settings.part_bytes;
   return std::min(kFirstPartBytes << index / kPartsPerDoubling, kPartBytesMax);
 }
 
@@ -70,7 +71,7 @@ absl::Status S3Upload::BeginMultipart() {
 
 absl::Status S3Upload::Append(std::string_view bytes) {
   while (status_.ok() && !bytes.empty()) {
-    const size_t part_bytes = PartBytes(parts());
+    const size_t part_bytes = PartBytes(client_->settings(), parts());
     const std::string_view piece = bytes.substr(0, part_bytes - buffer_.size());
     buffer_.reserve(part_bytes);
     buffer_.append(piece);
@@ -83,7 +84,8 @@ absl::Status S3Upload::Append(std::string_view bytes) {
 void S3Upload::SendPart() {
   if (upload_id_.empty()) status_.Update(BeginMultipart());
   if (parts() == kPartsMax)
-    status_.Update(absl::OutOfRangeError(object_.Text() + " is too large for one upload"));
+    status_.Update(absl::OutOfRangeError(
+        object_.Text() + " is too large for one upload; raise KINDRED_S3_PART_MIB"));
   std::string spare = in_flight_.size() == kPartsInFlightMax ? AwaitOldestPart() : "";
   if (!status_.ok()) return;
   Part& part = in_flight_.emplace_back();
@@ -110,14 +112,11 @@ std::string S3Upload::AwaitOldestPart() {
 }
 
 absl::Status S3Upload::Complete() {
-  std::vector<std::string> headers;
-  if (lease_ != nullptr) headers.emplace_back("if-none-match: *");
-  if (upload_id_.empty()) {
-    headers.push_back(WriterHeader());
-    return client_->Send({"PUT", object_, {}, headers, buffer_}).status();
-  }
-  const auto response =
-      client_->Send({"POST", object_, {{"uploadId", upload_id_}}, headers, EncodePartList(etags_)});
+  const std::string condition = lease_ != nullptr ? kIfAbsent : "";
+  if (upload_id_.empty())
+    return client_->Send({"PUT", object_, {}, {WriterHeader()}, buffer_, condition}).status();
+  const auto response = client_->Send(
+      {"POST", object_, {{"uploadId", upload_id_}}, {}, EncodePartList(etags_), condition});
   return response.ok() && !IsUploadResult(response->body) ? MalformedS3Reply(object_)
                                                           : response.status();
 }

@@ -19,11 +19,11 @@ namespace kindred {
 class S3Upload final : public WritableFile {
  public:
   static constexpr size_t kPartsMax = 10'000;  // S3's limit
-  // The size of a part, counted from 0. Later ones are larger.
-  static size_t PartBytes(size_t index);
+  // The size of a part, counted from 0. Later ones are larger, unless the settings fix the size.
+  static size_t PartBytes(const S3Settings& settings, size_t index);
 
   // It aborts the unfinished uploads of the object. With a `lease`, which outlives it, it commits
-  // only while that is held, and never replaces an object.
+  // only while that is held, and on the condition that the object does not exist.
   static absl::StatusOr<std::unique_ptr<WritableFile>> Create(std::shared_ptr<S3Client> client,
                                                               S3Url object, S3Lease* lease);
   S3Upload(std::shared_ptr<S3Client> client, S3Url object, S3Lease* lease);

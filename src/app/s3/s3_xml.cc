@@ -18,9 +18,12 @@ pugi::xml_document ParseXml(std::string_view xml) {
 
 }  // namespace
 
+bool IsWellFormedXml(std::string_view xml) { return !ParseXml(xml).document_element().empty(); }
+
 std::optional<S3Error> ParseS3Error(std::string_view xml) {
   const pugi::xml_document document = ParseXml(xml);
-  const pugi::xml_node error = document.child("Error");
+  const pugi::xml_node of_sts = document.child("ErrorResponse");
+  const pugi::xml_node error = (of_sts.empty() ? document.root() : of_sts).child("Error");
   if (error.empty()) return std::nullopt;
   return S3Error{error.child_value("Code"), error.child_value("Message")};
 }
@@ -40,6 +43,15 @@ std::optional<S3Listing> ParseS3Listing(std::string_view xml) {
   std::erase_if(listing.next, [](const auto& parameter) { return parameter.second.empty(); });
   if (listing.next.empty()) return std::nullopt;
   return listing;
+}
+
+TemporaryCredentials ParseStsCredentials(std::string_view xml) {
+  const pugi::xml_document document = ParseXml(xml);
+  const pugi::xml_node found =
+      document.document_element().child("AssumeRoleWithWebIdentityResult").child("Credentials");
+  return {{found.child_value("AccessKeyId"), found.child_value("SecretAccessKey"),
+           found.child_value("SessionToken")},
+          found.child_value("Expiration")};
 }
 
 std::optional<std::string> ParseUploadId(std::string_view xml) {

@@ -1,4 +1,4 @@
-// The XML documents of S3's API. A parser returns nothing for any other text. Pure functions.
+// The XML documents of S3 and STS. A parser returns nothing for any other text. Pure functions.
 #ifndef KINDRED_S3_S3_XML_H_
 #define KINDRED_S3_S3_XML_H_
 
@@ -10,6 +10,8 @@
 #include "s3/s3_settings.h"
 
 namespace kindred {
+
+bool IsWellFormedXml(std::string_view xml);
 
 struct S3Error {
   std::string code;
@@ -27,6 +29,13 @@ struct S3Listing {
   S3Query next;  // the parameters that ask for the next page; empty: this is the last
 };
 std::optional<S3Listing> ParseS3Listing(std::string_view xml);
+
+struct TemporaryCredentials {
+  S3Credentials credentials;
+  std::string expiration;  // as in 2027-01-31T12:00:00Z
+};
+// From the reply to AssumeRoleWithWebIdentity. What it lacks is empty.
+TemporaryCredentials ParseStsCredentials(std::string_view xml);
 
 // From the reply to CreateMultipartUpload.
 std::optional<std::string> ParseUploadId(std::string_view xml);

@@ -12,7 +12,7 @@ from urllib.parse import parse_qsl, unquote
 from xml.etree import ElementTree
 from xml.sax.saxutils import escape
 
-from s3 import authorization, use_endpoint
+from s3 import ACCESS_KEY, SECRET_KEY, authorization, use_endpoint
 
 WRITER = "x-amz-meta-kindred-writer"
 
@@ -39,6 +39,7 @@ def error(status, code, message="It failed."):
 class Request(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
     disable_nagle_algorithm = True
+    keys = (ACCESS_KEY, SECRET_KEY)
 
     def log_message(self, *_):
         pass
@@ -55,7 +56,8 @@ class Request(http.server.BaseHTTPRequestHandler):
         self.query = dict(parse_qsl(query, keep_blank_values=True))
         self.body = self.rfile.read(int(self.headers.get("content-length", 0)))
         reply = self.server.intercept(self)
-        if reply is None:
+        if not isinstance(reply, tuple):
+            self.wfile.write(reply or b"")
             self.close_connection = True
             return
         status, body, headers = reply
@@ -74,7 +76,7 @@ class Request(http.server.BaseHTTPRequestHandler):
         names += [name.lower() for name in self.headers if name.lower().startswith("x-amz-")]
         return self.headers["authorization"] == authorization(
             self.command, f"/{self.bucket}/{self.key}", self.query,
-            {name: self.headers[name] for name in names}, self.body)
+            {name: self.headers[name] for name in names}, self.body, keys=self.keys)
 
     def serve(self):
         """Carries it out, and returns (status, body, headers)."""
@@ -149,17 +151,20 @@ class Request(http.server.BaseHTTPRequestHandler):
         if "range" not in self.headers:
             return 200, found.body, headers
         first, last = map(int, re.findall(r"\d+", self.headers["range"]))
+        headers["content-range"] = f"bytes {first}-{min(last, len(found.body) - 1)}/{len(found.body)}"
         return 206, found.body[first:last + 1], headers
 
 
 class FakeS3(http.server.ThreadingHTTPServer):
-    """A context manager. `intercept(request)` returns the reply, or None to hang up."""
+    """A context manager. `intercept(request)` returns the reply, or None to hang up, or
+    the bytes to send before hanging up."""
 
     def __init__(self):
         super().__init__(("127.0.0.1", 0), Request)
         self.objects, self.uploads, self.lock = {}, {}, threading.Lock()
         self.intercept = Request.serve
-        use_endpoint(f"http://127.0.0.1:{self.server_port}")
+        self.url = f"http://127.0.0.1:{self.server_port}"
+        use_endpoint(self.url)
         threading.Thread(target=self.serve_forever, args=(0.02,), daemon=True).start()
 
     def __exit__(self, *_):

@@ -19,7 +19,7 @@ def query_text(query):
     return "&".join(f"{name}={quote(value, safe='')}" for name, value in sorted(query.items()))
 
 
-def authorization(method, path, query, headers, body, service="s3"):
+def authorization(method, path, query, headers, body, service="s3", keys=(ACCESS_KEY, SECRET_KEY)):
     """Signature Version 4. `headers` are the signed ones, with names in lower case."""
     names, time = sorted(headers), headers["x-amz-date"]
     request = "\n".join([method, quote(path), query_text(query),
@@ -27,16 +27,16 @@ def authorization(method, path, query, headers, body, service="s3"):
                          hashlib.sha256(body).hexdigest()])
     scope = f"{time[:8]}/us-east-1/{service}/aws4_request"
     text = f"AWS4-HMAC-SHA256\n{time}\n{scope}\n{hashlib.sha256(request.encode()).hexdigest()}"
-    key = f"AWS4{SECRET_KEY}".encode()
+    key = f"AWS4{keys[1]}".encode()
     for step in (*scope.split("/"), text):
         key = hmac.digest(key, step.encode(), "sha256")
-    return (f"AWS4-HMAC-SHA256 Credential={ACCESS_KEY}/{scope}, SignedHeaders={';'.join(names)}, "
+    return (f"AWS4-HMAC-SHA256 Credential={keys[0]}/{scope}, SignedHeaders={';'.join(names)}, "
             f"Signature={key.hex()}")
 
 
 def use_endpoint(url):
     """From now on the tool talks to this server, whatever the user's environment says."""
-    for name in [name for name in os.environ if name.startswith("AWS_")]:
+    for name in [name for name in os.environ if name.startswith(("AWS_", "KINDRED_S3_"))]:
         del os.environ[name]
     os.environ.update(AWS_ENDPOINT_URL=url, AWS_ACCESS_KEY_ID=ACCESS_KEY,
                       AWS_SECRET_ACCESS_KEY=SECRET_KEY, no_proxy="*")
@@ -47,8 +47,8 @@ def variables(**values):
 
 
 @contextlib.contextmanager
-def running(*args):
-    with subprocess.Popen([BINARY, *map(str, args)], stdout=subprocess.PIPE,
+def running(*args, wrapper=()):
+    with subprocess.Popen([*wrapper, BINARY, *map(str, args)], stdout=subprocess.PIPE,
                           stderr=subprocess.STDOUT, text=True) as process:
         try:
             yield process

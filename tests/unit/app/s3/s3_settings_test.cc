@@ -65,7 +65,7 @@ TEST(S3Settings, TheSpecificVariableWinsUnlessItIsEmpty) {
                                     {"AWS_DEFAULT_REGION", "auto"}});
   EXPECT_EQ(settings->endpoint, "http://[::1]:9000");
   EXPECT_EQ(settings->region, "auto");
-  EXPECT_EQ(settings->secret_key, "secret");
+  EXPECT_EQ(settings->credentials.secret_key, "secret");
 }
 
 TEST(S3Settings, BadValuesAreRefused) {
@@ -73,8 +73,49 @@ TEST(S3Settings, BadValuesAreRefused) {
       {"AWS_ACCESS_KEY_ID", ""},       {"AWS_SESSION_TOKEN", "a\r\nb: c"},
       {"AWS_REGION", "a.b/"},          {"AWS_ENDPOINT_URL", "host:9000"},
       {"AWS_ENDPOINT_URL", "http://"}, {"AWS_ENDPOINT_URL", "http://a:b@host"},
-      {"AWS_MAX_ATTEMPTS", "0"},       {"AWS_MAX_ATTEMPTS", "many"}};
+      {"AWS_MAX_ATTEMPTS", "0"},       {"AWS_MAX_ATTEMPTS", "many"},
+      {"KINDRED_S3_SSE", "yes"},       {"KINDRED_S3_SSE_KMS_KEY_ID", "a\nb"},
+      {"KINDRED_S3_PART_MIB", "4"},    {"KINDRED_S3_PART_MIB", "513"}};
   for (const auto& [name, value] : bad) EXPECT_FALSE(SettingsOf({{name, value}}).ok()) << value;
+}
+
+TEST(S3Settings, R2GetsPartsOfOneSize) {
+  EXPECT_EQ(SettingsOf({})->part_bytes, 0);
+  EXPECT_EQ(
+      SettingsOf({{"AWS_ENDPOINT_URL", "https://a.eu.r2.cloudflarestorage.com:443/"}})->part_bytes,
+      64 << 20);
+}
+
+absl::StatusOr<S3Settings> SettingsWithoutKeys(std::map<std::string, std::string> variables) {
+  variables.insert({{"AWS_ACCESS_KEY_ID", ""}, {"AWS_SECRET_ACCESS_KEY", ""}});
+  return SettingsOf(variables);
+}
+
+TEST(S3Settings, KeysComeBeforeWebIdentityAndThatBeforeTheContainerEndpoint) {
+  std::map<std::string, std::string> variables = {
+      {"AWS_WEB_IDENTITY_TOKEN_FILE", "token"},
+      {"AWS_ROLE_ARN", "role"},
+      {"AWS_CONTAINER_CREDENTIALS_FULL_URI", "http://127.0.0.1/v1"}};
+  EXPECT_EQ(SettingsOf(variables)->credentials_endpoint.url, "");
+  EXPECT_EQ(SettingsWithoutKeys(variables)->credentials_endpoint.url,
+            "https://sts.us-east-1.amazonaws.com");
+  variables.erase("AWS_ROLE_ARN");
+  EXPECT_FALSE(SettingsWithoutKeys(variables).ok());
+  variables.erase("AWS_WEB_IDENTITY_TOKEN_FILE");
+  EXPECT_EQ(SettingsWithoutKeys(variables)->credentials_endpoint.url, "http://127.0.0.1/v1");
+  EXPECT_FALSE(SettingsWithoutKeys({}).ok());
+}
+
+TEST(S3Settings, AContainerEndpointOnAnotherHostNeedsTls) {
+  const auto accepts = [](const char* url) {
+    return SettingsWithoutKeys({{"AWS_CONTAINER_CREDENTIALS_FULL_URI", url}}).ok();
+  };
+  for (const char* url :
+       {"http://127.0.0.2:80/a?b=c", "http://[::1]/", "http://[::1]:80", "https://agent.invalid/"})
+    EXPECT_TRUE(accepts(url)) << url;
+  for (const char* url : {"http://agent.invalid/", "http://127.0.0.1.invalid/",
+                          "http://localhost:1@agent.invalid/", "localhost", "file:///a"})
+    EXPECT_FALSE(accepts(url)) << url;
 }
 
 }  // namespace
