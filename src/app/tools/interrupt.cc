@@ -8,7 +8,10 @@
 namespace kindred {
 namespace {
 
-std::atomic<int> interrupted = 0;
+constexpr int kTerminated = 143;
+constexpr unsigned kTerminationGraceS = 20;  // Kubernetes gives 30
+
+std::atomic<int> interrupted = 0;  // the exit code
 
 }  // namespace
 
@@ -16,9 +19,19 @@ void HeedInterrupts() {
   signal(SIGPIPE, SIG_IGN);
   signal(SIGINT, [](int) {
     if (interrupted != 0) _exit(kInterrupted);  // the first may wait for a node that hangs
-    interrupted = 1;
+    interrupted = kInterrupted;
   });
 }
+
+// Process 1 ignores the signals that it has no handler for.
+void HeedTermination() {
+  signal(SIGALRM, [](int) { _exit(kTerminated); });
+  signal(SIGTERM, [](int) {
+    if (interrupted.exchange(kTerminated) != kTerminated) alarm(kTerminationGraceS);
+  });
+}
+
+int InterruptedExitCode() { return interrupted; }
 
 bool IsInterrupted() { return interrupted != 0; }
 

@@ -12,7 +12,11 @@ inline constexpr int kInterrupted = 130;  // the exit code, as shells have it
 
 // From now on. A node that hangs up is no signal either, but an error, which is told.
 void HeedInterrupts();
+// SIGTERM then interrupts, too. If the tool has not ended some seconds later, the process exits.
+void HeedTermination();
 bool IsInterrupted();
+// 130 after Ctrl-C, and 143 after SIGTERM.
+int InterruptedExitCode();
 
 }  // namespace kindred
 
