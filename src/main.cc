@@ -320,6 +320,30 @@ struct Backups {
   CLI::App* rdb;
 };
 
+void AddRestoreOptions(CLI::App* restore, BackupOptions* options) {
+  CLI::Option* db =
+      restore
+          ->add_option_function<int>(
+              "--db", [options](int number) { options->selection.db = number; },
+              "Restore only the keys of this database, also into a cluster that is in use")
+          ->check(CLI::Range(0, 15).description(""))
+          ->option_text("N")
+          ->type_name("N");
+  CLI::Option* match =
+      restore
+          ->add_option_function<std::string>(
+              "--match", [options](const std::string& text) { options->selection.pattern = text; },
+              "Restore only the keys that match, also into a cluster that is in use")
+          ->option_text("PATTERN")
+          ->type_name("PATTERN");
+  restore->add_flag("--replace", options->replaces_keys,
+                    "With --db or --match, replace existing keys instead of keeping them");
+  restore
+      ->add_flag("--replace-users", options->replaces_users,
+                 "Replace existing users and their passwords with those of the backup")
+      ->excludes(db, match);
+}
+
 Backups AddBackups(CLI::App* app, BackupOptions* options, TlsOptions* tls) {
   const auto argument = [](CLI::App* command, const std::string& name, std::string* value,
                            const std::string& type, const std::string& text) {
@@ -337,6 +361,9 @@ Backups AddBackups(CLI::App* app, BackupOptions* options, TlsOptions* tls) {
     if (dir->empty()) options->path.swap(options->address);
   });
   backup->add_flag("--full", options->is_full, "Take a full backup instead of an incremental one");
+  backup->add_flag(
+      "--take-over", options->takes_over,
+      "Continue the backups of another cluster in this folder; --keep then removes them");
   backup->add_flag("--verify", options->verifies, "Read all backups in the folder, and check them");
   backup
       ->add_option("--keep", options->keep,
@@ -345,9 +372,11 @@ Backups AddBackups(CLI::App* app, BackupOptions* options, TlsOptions* tls) {
       ->option_text("N")
       ->type_name("N");
 
-  CLI::App* restore = app->add_subcommand("restore", "Restore a backup into an empty cluster");
+  CLI::App* restore = app->add_subcommand(
+      "restore", "Restore a backup into an empty cluster, or some keys into any");
   argument(restore, "dir", &options->path, "DIR", "The backup folder, or s3://BUCKET/PREFIX");
   argument(restore, "address", &options->address, "HOST:PORT", "The standalone port of any node");
+  AddRestoreOptions(restore, options);
 
   CLI::App* rdb =
       app->add_subcommand("export", "Write all keys and functions into an RDB file for Redis");

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "backup/backup_folder.h"
+#include "backup/backup_nodes.h"
 #include "backup/rdb_export.h"
 #include "backup/restore.h"
 #include "files/local_files.h"
@@ -16,16 +17,14 @@
 #include "fmt/format.h"
 #include "s3/s3_folder.h"
 #include "tools/interrupt.h"
-#include "tools/members.h"
 #include "tools/progress.h"
 #include "tools/rate_limiter.h"
 
 namespace kindred {
 namespace {
 
-constexpr int kBackupConnectMs = 5000;
-constexpr int kBackupReplyMs = 60'000;
-constexpr int kBackupReportMs = 2000;
+// The RENAME of a large collection copies it.
+constexpr int kRenameReplyMs = 1'800'000;
 
 std::string DescribeBackup(const BackupManifest& backup) {
   return fmt::format("backup {} of {:%Y-%m-%d %H:%M:%S} UTC: {} {}, {}, {} bytes", backup.number,
@@ -37,8 +36,9 @@ std::string DescribeBackup(const BackupManifest& backup) {
 class BackupCommand {
  public:
   BackupCommand(const BackupOptions& options, const TlsOptions& tls)
-      : options_(options), tls_(tls) {
+      : options_(options), nodes_({options.user, tls}) {
     HeedInterrupts();
+    HeedTermination();
     control_.bytes_per_s = options.bytes_per_s;
     control_.on_progress = [this](auto... progress) { return ShowProgress(progress...); };
     control_.on_bytes = [this](uint64_t bytes) { bytes_ = bytes; };
@@ -49,7 +49,7 @@ class BackupCommand {
     if (status.ok()) return 0;
     Warn(IsInterrupted() ? "interrupted; the same command starts it again"
                          : std::string(status.message()));
-    return IsInterrupted() ? kInterrupted : 1;
+    return IsInterrupted() ? InterruptedExitCode() : 1;
   }
 
   absl::Status Backup() {
@@ -58,32 +58,37 @@ class BackupCommand {
     auto folder = OpenFolder(options_.path);
     if (!folder.ok()) return folder.status();
     if (options_.address.empty()) return Verify(*folder).status;
-    if (absl::Status status = FindNodes(); !status.ok()) return status;
+    if (absl::Status status = nodes_.Find(options_.address); !status.ok()) return status;
     const auto backup =
         folder->Add({.connect = ToAnyNode(), .with_users = true, .is_partial = options_.is_partial},
-                    ChainMax());
+                    ChainMax(), nodes_.AskForIdentity(), options_.takes_over);
     if (!backup.ok()) return WithHint(backup.status());
     Say(DescribeBackup(*backup));
     if (options_.is_partial) return options_.verifies ? Verify(*folder).status : ReadLatest();
     Verdict verdict = options_.verifies ? Verify(*folder) : Verdict{.is_latest_good = true};
     if (!verdict.is_latest_good) return verdict.status;
-    ReportToNodes(*backup);
+    if (!nodes_.Report("DONE", std::to_string(backup->time_ms / 1000)))
+      Warn("no node has recorded the time of this backup for its metrics");
     if (options_.keep != 0) verdict.status.Update(Prune(*folder));
     return verdict.status;
   }
 
   absl::Status Restore() {
-    if (absl::Status status = FindNodes(); !status.ok()) return status;
-    if (is_cluster_port_)
+    if (options_.replaces_keys && !options_.selection.is_given())
+      return absl::InvalidArgumentError(
+          "--replace needs --db or --match; --match '*' selects all keys");
+    if (absl::Status status = nodes_.Find(options_.address); !status.ok()) return status;
+    if (nodes_.is_cluster_port())
       return absl::InvalidArgumentError("a restore needs a standalone port, not a cluster port");
+    // Read first: if another cluster adds a backup meanwhile, the series is still that cluster's.
+    const auto folder = OpenFolder(options_.path);
+    const auto latest = folder.ok() ? folder->LatestManifest() : folder.status();
+    if (!latest.ok()) return latest.status();
     BackupManifest backup;
     auto files = OpenBackup(options_.path, &backup);
     if (!files.ok()) return files.status();
-    const auto loaded = RestoreBackup(
-        *files, std::to_string(backup.checksum), [this] { return Connect(nodes_.front()); },
-        options_.user.empty() ? "default" : options_.user, control_);
-    if (loaded.ok()) Say(fmt::format("restored backup {}: {}", backup.number, LoadedText(*loaded)));
-    return loaded.status();
+    return options_.selection.is_given() ? RestorePart(*files, backup)
+                                         : RestoreAll(*files, backup, latest->name());
   }
 
   absl::Status Export() {
@@ -137,16 +142,34 @@ class BackupCommand {
     return absl::OkStatus();
   }
 
-  // For their metrics. One node is enough, and those of older releases refuse it.
-  void ReportToNodes(const BackupManifest& backup) {
-    const std::vector<std::string> words = {"KINDRED", "SNAPSHOT", "DONE",
-                                            std::to_string(backup.time_ms / 1000)};
-    bool is_recorded = false;
-    for (const HostAndPort& node : nodes_) {
-      auto client = RedisClient::Connect(node, kBackupReportMs, tls_, LoginOf(options_.user));
-      if (client.ok() && client->AskText(words).ok()) is_recorded = true;
-    }
-    if (!is_recorded) Warn("no node has recorded the time of this backup for its metrics");
+  absl::Status RestoreAll(RecordFiles& files, const BackupManifest& backup,
+                          const std::string& latest_name) {
+    const auto record = [&] {
+      if (!nodes_.Report("RESTORED", latest_name))
+        Warn(
+            "no node has recorded this restore, so the next backup to that place may need "
+            "--take-over");
+    };
+    const RestoreTarget target{[this] { return nodes_.ConnectToNamed(); },
+                               options_.user.empty() ? "default" : options_.user,
+                               options_.replaces_users, record};
+    const auto restored = RestoreBackup(files, backup.name(), target, control_);
+    if (!restored.ok()) return restored.status();
+    Say(fmt::format("restored backup {}: {}", backup.number, LoadedText(restored->loaded)));
+    for (const std::string& sentence : restored->about_users) Say(sentence);
+    return absl::OkStatus();
+  }
+
+  absl::Status RestorePart(RecordFiles& files, const BackupManifest& backup) {
+    const auto keys = RestoreSelection(
+        files, options_.selection, options_.replaces_keys,
+        [this] { return nodes_.ConnectToNamed(kRenameReplyMs); }, control_);
+    if (!keys.ok()) return keys.status();
+    Say(fmt::format("restored from backup {}: {} {} written, {} kept, {} expired", backup.number,
+                    keys->written, keys->written == 1 ? "key" : "keys", keys->kept, keys->expired));
+    if (keys->written + keys->kept + keys->expired == 0)
+      Warn("this backup has no such key; --backup NUMBER chooses an earlier one");
+    return absl::OkStatus();
   }
 
   absl::StatusOr<ExportSummary> ExportTo(WritableFile& file) {
@@ -159,7 +182,7 @@ class BackupCommand {
       return ExportBackup(options_.address, version, append);
     if (options_.number != 0)
       return absl::InvalidArgumentError("--backup needs a backup folder as the source");
-    if (absl::Status status = FindNodes(); !status.ok()) return status;
+    if (absl::Status status = nodes_.Find(options_.address); !status.ok()) return status;
     const std::string dir = IsS3Url(options_.path) ? TemporaryDir() : ParentDir(options_.path);
     return ExportCluster({.connect = ToAnyNode(), .is_partial = options_.is_partial}, dir, version,
                          append, control_);
@@ -226,42 +249,8 @@ class BackupCommand {
             !unusable.contains(numbers->back())};
   }
 
-  absl::StatusOr<RedisClient> Connect(const HostAndPort& address) const {
-    auto client = RedisClient::Connect(address, kBackupConnectMs, tls_, LoginOf(options_.user));
-    if (client.ok()) client->set_timeout_ms(kBackupReplyMs);
-    return client;
-  }
-
-  // The other members are only a fallback, so it is no error if they cannot be listed.
-  absl::Status FindNodes() {
-    const auto address = ParseHostAndPort(options_.address);
-    auto client = address.ok() ? Connect(*address) : address.status();
-    const auto info =
-        client.ok() ? client->AskText({"INFO", "kindred", "cluster"}) : client.status();
-    if (!info.ok()) return info.status();
-    if (FieldOf(*info, "cluster_port").empty())
-      return absl::InvalidArgumentError(client->name() + " is not a Kindred server");
-    is_cluster_port_ = NumberOf(*info, "cluster_enabled") != 0;
-    nodes_ = {*address};
-    const auto port =
-        static_cast<int>(NumberOf(*info, tls_.tls ? "tls_cluster_port" : "cluster_port"));
-    if (port == 0) return absl::OkStatus();
-    auto face = Connect({address->host, port});
-    const auto members = face.ok() ? AskForMembers(*face) : face.status();
-    for (const Member& member : members.value_or(std::vector<Member>())) {
-      if (!member.is_asked && member.cluster_face.port != 0) nodes_.push_back(member.cluster_face);
-    }
-    return absl::OkStatus();
-  }
-
-  // Each call begins with the node behind the last one.
   RetryingClient::Connect ToAnyNode() {
-    return [this] {
-      absl::StatusOr<RedisClient> client;
-      for (size_t i = 0; i < nodes_.size() && !client.ok(); ++i)
-        client = Connect(nodes_[next_node_++ % nodes_.size()]);
-      return client;
-    };
+    return [this] { return nodes_.ConnectToAny(); };
   }
 
   absl::Status ShowProgress(JobControl::Stage stage, uint64_t done, uint64_t all) {
@@ -293,11 +282,8 @@ class BackupCommand {
   }
 
   const BackupOptions& options_;
-  const TlsOptions& tls_;
+  BackupNodes nodes_;
   JobControl control_;
-  std::vector<HostAndPort> nodes_;  // the one that was named first
-  size_t next_node_ = 0;
-  bool is_cluster_port_ = false;
 
   ProgressLine line_;
   std::optional<JobControl::Stage> stage_;

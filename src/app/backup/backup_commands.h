@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string>
 
+#include "backup/key_selection.h"
 #include "tools/tls_stream.h"
 
 namespace kindred {
@@ -19,6 +20,10 @@ struct BackupOptions {
   bool is_full = false;
   bool verifies = false;
   bool is_partial = false;
+  bool takes_over = false;
+  KeySelection selection;
+  bool replaces_keys = false;
+  bool replaces_users = false;
   std::string redis_version = "7.0";
 };
 

@@ -5,7 +5,10 @@
 #include <set>
 
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "base/crc64.h"
+#include "base/quoted.h"
 #include "fmt/format.h"
 
 namespace kindred {
@@ -21,7 +24,8 @@ constexpr std::pair<std::string_view, uint64_t BackupManifest::*> kManifestField
     {"parent", &BackupManifest::parent},
     {"parent_checksum", &BackupManifest::parent_checksum}};
 
-constexpr size_t kManifestBytesMax = 4096;  // a longer one is damaged
+constexpr size_t kManifestBytesMax = 4096;              // a longer one is damaged
+constexpr size_t kNodeListBytesMax = size_t{64} << 10;  // more is not read
 
 std::string BackupFileName(uint64_t number, std::string_view extension) {
   return fmt::format("{:06}.{}", number, extension);
@@ -90,6 +94,48 @@ absl::StatusOr<BackupManifest> BackupFolder::ReadManifest(uint64_t number) const
   if (manifest->number != number)
     return absl::DataLossError((*file)->path() + " belongs to another backup");
   return manifest;
+}
+
+absl::StatusOr<BackupManifest> BackupFolder::LatestManifest() const {
+  const auto numbers = List();
+  if (!numbers.ok()) return numbers.status();
+  for (auto number = numbers->rbegin(); number != numbers->rend(); ++number) {
+    auto manifest = ReadManifest(*number);
+    if (!absl::IsDataLoss(manifest.status())) return manifest;
+  }
+  return BackupManifest();
+}
+
+absl::StatusOr<NodeIds> BackupFolder::ReadNodes(uint64_t number) const {
+  const auto file = folder_->Open(BackupFileName(number, "cluster"));
+  std::string buffer(kNodeListBytesMax, '\0');
+  const auto text = file.ok() ? (*file)->Read(0, buffer) : file.status();
+  if (!text.ok()) return text.status();
+  NodeIds nodes = absl::StrSplit(std::string(*text), '\n', absl::SkipEmpty());
+  return nodes;
+}
+
+absl::Status BackupFolder::ForeignSeries(std::string_view whose) const {
+  return absl::FailedPreconditionError(fmt::format(
+      "{} holds the backups of {}; restore the latest into this cluster, or choose another place. "
+      "With --take-over this cluster continues them, and --keep removes them",
+      folder_->path(), whose));
+}
+
+absl::StatusOr<bool> BackupFolder::CheckSeries(const std::vector<std::string>& names,
+                                               const ClusterIdentity& cluster) const {
+  const uint64_t number = LastBackupNumberIn(names, "manifest");
+  if (number == 0) return true;
+  const bool is_named = std::ranges::count(names, BackupFileName(number, "cluster")) > 0;
+  const auto nodes = is_named ? ReadNodes(number) : NodeIds();
+  const auto latest = nodes.ok() ? LatestManifest() : nodes.status();
+  if (!latest.ok()) return latest.status();
+  const SeriesOwner owner =
+      OwnerOfSeries({*nodes, latest->name(), latest->time_ms / 1000}, cluster);
+  if (owner != SeriesOwner::kAnotherCluster)
+    return owner == SeriesOwner::kThisCluster || latest->keys == 0;
+  if (nodes->empty()) return ForeignSeries("what may be another cluster");
+  return ForeignSeries("another cluster, that of the node " + Quoted(nodes->begin()->substr(0, 8)));
 }
 
 absl::StatusOr<std::vector<BackupManifest>> BackupFolder::ChainOf(uint64_t number) const {
@@ -164,7 +210,8 @@ RecordFiles BackupFolder::OpenParent(uint64_t parent, size_t chain_max,
   return *std::move(files);
 }
 
-absl::StatusOr<BackupManifest> BackupFolder::Add(const SnapshotSource& source, size_t chain_max) {
+absl::StatusOr<BackupManifest> BackupFolder::Add(const SnapshotSource& source, size_t chain_max,
+                                                 const ClusterIdentity& cluster, bool takes_over) {
   const absl::Status locked = folder_->Lock(control_.on_warning);
   if (absl::IsAlreadyExists(locked))
     return absl::FailedPreconditionError("another backup is being written to " + folder_->path());
@@ -176,18 +223,25 @@ absl::StatusOr<BackupManifest> BackupFolder::Add(const SnapshotSource& source, s
         "a partial backup needs a folder of its own, or it would be restored in the place of "
         "the earlier ones");
   }
-  BackupManifest next{.number = std::max(latest, LastBackupNumberIn(*names, "data")) + 1};
+  const absl::StatusOr<bool> may_be_empty = takes_over ? true : CheckSeries(*names, cluster);
+  if (!may_be_empty.ok()) return may_be_empty.status();
+  BackupManifest next{.number = 1 + std::max({latest, LastBackupNumberIn(*names, "data"),
+                                              LastBackupNumberIn(*names, "cluster")})};
   if (next.number > UINT32_MAX)
     return absl::OutOfRangeError(folder_->path() + " has a file with the highest backup number");
   RecordFiles base = OpenParent(latest, chain_max, &next);
-  if (absl::Status status = Write(source, base, &next); !status.ok()) return status;
+  const auto data = WriteRecords(source, base, &next);
+  if (!data.ok()) return data.status();
+  if (next.keys == 0 && !*may_be_empty)
+    return ForeignSeries("what may be another cluster, and this one is empty");
+  if (absl::Status status = Commit(**data, cluster.nodes, next); !status.ok()) return status;
   if (absl::Status status = RemoveUnfinished(latest, next.number); !status.ok())
     control_.on_warning(std::string(status.message()));
   return next;
 }
 
-absl::Status BackupFolder::Write(const SnapshotSource& source, RecordFiles& base,
-                                 BackupManifest* next) {
+absl::StatusOr<std::unique_ptr<WritableFile>> BackupFolder::WriteRecords(
+    const SnapshotSource& source, RecordFiles& base, BackupManifest* next) {
   std::unique_ptr<WritableFile> data;
   const auto append = [&](std::string_view bytes) {
     next->bytes += bytes.size();
@@ -206,20 +260,31 @@ absl::Status BackupFolder::Write(const SnapshotSource& source, RecordFiles& base
   if (!summary.ok()) return summary.status();
   next->time_ms = summary->time_ms - summary->epoch_ms;
   next->keys = summary->keys;
-  const auto manifest = folder_->Create(BackupFileName(next->number, "manifest"));
-  absl::Status status = manifest.ok() ? (*manifest)->Append(next->Encode()) : manifest.status();
-  if (status.ok()) status = data->Commit();
-  if (status.ok()) status = (*manifest)->Commit();
+  return data;
+}
+
+absl::Status BackupFolder::Commit(WritableFile& data, const NodeIds& nodes,
+                                  const BackupManifest& next) {
+  // All are written before any is committed, so that a full disk is left with none.
+  const auto cluster = folder_->Create(BackupFileName(next.number, "cluster"));
+  const auto manifest =
+      cluster.ok() ? folder_->Create(BackupFileName(next.number, "manifest")) : cluster.status();
+  if (!manifest.ok()) return manifest.status();
+  absl::Status status = (*cluster)->Append(absl::StrJoin(nodes, "\n") + "\n");
+  if (status.ok()) status = (*manifest)->Append(next.Encode());
+  for (WritableFile* file : {&data, cluster->get(), manifest->get()}) {
+    if (status.ok()) status = file->Commit();
+  }
   if (!status.ok()) return status;
   status = folder_->ConfirmLock();
   // The writer that has taken over may have removed the record file as unfinished.
   if (absl::IsAborted(status) &&
-      absl::IsNotFound(folder_->Open(BackupFileName(next->number, "data")).status()))
-    folder_->Remove(BackupFileName(next->number, "manifest")).IgnoreError();
+      absl::IsNotFound(folder_->Open(BackupFileName(next.number, "data")).status()))
+    folder_->Remove(BackupFileName(next.number, "manifest")).IgnoreError();
   return status;
 }
 
-// What writers have left that ended between their two commits. Only now that a later backup exists
+// What writers have left that ended between their commits. Only now that a later backup exists
 // can it go without freeing its number.
 absl::Status BackupFolder::RemoveUnfinished(uint64_t after, uint64_t before) {
   if (after + 1 == before) return absl::OkStatus();
@@ -237,7 +302,8 @@ absl::Status BackupFolder::RemoveUnfinished(uint64_t after, uint64_t before) {
 
 absl::Status BackupFolder::Remove(const std::vector<std::string>& names, uint64_t number) {
   absl::Status status;
-  for (const char* extension : {"manifest", "manifest.partial", "data"}) {
+  for (const char* extension :
+       {"manifest", "manifest.partial", "cluster", "cluster.partial", "data"}) {
     const std::string name = BackupFileName(number, extension);
     if (status.ok() && std::ranges::count(names, name) > 0) status = folder_->Remove(name);
   }
@@ -261,8 +327,10 @@ absl::StatusOr<size_t> BackupFolder::Prune(size_t keep) {
   // The newest goes first, so that an interruption leaves no backup without its parent.
   std::set<uint64_t, std::greater<>> obsolete(older, backups.rend());
   const size_t count = obsolete.size();
-  for (const uint64_t number : BackupNumbersIn(*names, "data")) {
-    if (number < first_needed) obsolete.insert(number);
+  for (const char* extension : {"data", "cluster"}) {
+    for (const uint64_t number : BackupNumbersIn(*names, extension)) {
+      if (number < first_needed) obsolete.insert(number);
+    }
   }
   for (const uint64_t number : obsolete) {
     if (absl::Status status = Remove(*names, number); !status.ok()) return status;

@@ -4,6 +4,8 @@
 // that has lost the lock of a bucket cannot mix its files with those of another.
 //
 // A manifest has lines `name:number`. The last is the CRC-64 of the text before it.
+// 000007.cluster has the ids of the cluster's nodes, one a line. Release 0.3.0 writes no such file,
+// and would take a manifest with more lines for damaged.
 //
 // Errors are sentences for the user. Blocks on its files; one thread.
 #ifndef KINDRED_BACKUP_BACKUP_FOLDER_H_
@@ -17,6 +19,7 @@
 #include <utility>
 #include <vector>
 
+#include "backup/backup_series.h"
 #include "backup/snapshot_download.h"
 
 namespace kindred {
@@ -34,6 +37,8 @@ struct BackupManifest {
   uint64_t parent_checksum = 0;
   uint64_t format = kFormat;
 
+  // Tells it from all other backups, in any folder.
+  std::string name() const { return std::to_string(checksum); }
   std::string Encode() const;
   static absl::StatusOr<BackupManifest> Decode(std::string_view text);
   bool operator==(const BackupManifest&) const = default;
@@ -52,14 +57,18 @@ class BackupFolder {
   absl::StatusOr<std::vector<uint64_t>> List() const;
   // A backup's manifest, and before it those that it builds on. Number 0: the latest.
   absl::StatusOr<std::vector<BackupManifest>> ChainOf(uint64_t number) const;
+  // The latest manifest that is not damaged. Its number is 0 if there is none.
+  absl::StatusOr<BackupManifest> LatestManifest() const;
   // Reads its whole record file.
   absl::Status Check(const BackupManifest& backup) const;
   // Checks them first.
   absl::StatusOr<RecordFiles> Open(const std::vector<BackupManifest>& chain) const;
 
   // It is a full backup if it would otherwise need more than `chain_max` record files. Makes the
-  // folder if it is missing, and locks it for the life of this object.
-  absl::StatusOr<BackupManifest> Add(const SnapshotSource& source, size_t chain_max);
+  // folder if it is missing, and locks it for the life of this object. Unless it `takes_over`, it
+  // refuses the series of another cluster.
+  absl::StatusOr<BackupManifest> Add(const SnapshotSource& source, size_t chain_max,
+                                     const ClusterIdentity& cluster, bool takes_over);
   // Removes the backups before the latest `keep` and before all that those build on. Returns how
   // many. It removes nothing if one of their manifests cannot be read.
   // REQUIRES: Add has succeeded, and keep > 0
@@ -67,8 +76,17 @@ class BackupFolder {
 
  private:
   absl::StatusOr<BackupManifest> ReadManifest(uint64_t number) const;
+  absl::StatusOr<NodeIds> ReadNodes(uint64_t number) const;
+  // Returns whether the next backup may be one without keys.
+  absl::StatusOr<bool> CheckSeries(const std::vector<std::string>& names,
+                                   const ClusterIdentity& cluster) const;
+  absl::Status ForeignSeries(std::string_view whose) const;
   RecordFiles OpenParent(uint64_t parent, size_t chain_max, BackupManifest* next) const;
-  absl::Status Write(const SnapshotSource& source, RecordFiles& base, BackupManifest* next);
+  // Returns the record file, which is not yet committed.
+  absl::StatusOr<std::unique_ptr<WritableFile>> WriteRecords(const SnapshotSource& source,
+                                                             RecordFiles& base,
+                                                             BackupManifest* next);
+  absl::Status Commit(WritableFile& data, const NodeIds& nodes, const BackupManifest& next);
   absl::Status RemoveUnfinished(uint64_t after, uint64_t before);
   // Those files of the backup that are among `names`.
   absl::Status Remove(const std::vector<std::string>& names, uint64_t number);

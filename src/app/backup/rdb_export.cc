@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "backup/snapshot_keys.h"
 #include "base/crc64.h"
+#include "base/glob.h"
 #include "base/quoted.h"
 #include "files/local_files.h"
 #include "fmt/format.h"
@@ -26,6 +27,7 @@ constexpr std::string_view kEndOpcode = "\xff";
 
 constexpr uint64_t kExportSliceBytes = 256u << 10;
 constexpr uint64_t kSliceElementsMax = 1000;
+constexpr uint64_t kSkippedKeysPerReport = 1000;
 
 uint64_t SliceElementsOf(Collection& collection) {
   const uint64_t element_bytes = 1 + collection.head().page_bytes / (1 + collection.tree().size());
@@ -41,7 +43,7 @@ class RdbExport {
   // Damaged keys are then left out, and do not end it.
   void Tolerate(const std::string& lack) { summary_.lack = lack; }
 
-  absl::StatusOr<ExportSummary> Run() {
+  absl::StatusOr<ExportSummary> Run(const KeySelection& selection) {
     const auto functions = files_.Get(kFunctionsEntry);
     if (!functions.ok()) return functions.status();
     out_.Raw(fmt::format("REDIS{:04}", static_cast<int>(version_)));
@@ -60,8 +62,11 @@ class RdbExport {
       out_.String(*indexes);
     }
     out_.Raw(functions->substr(0, functions->size() - kPayloadFooterBytes));
-    status_.Update(ForEachSnapshotKey(files_, snapshot_,
-                                      [this](const auto&... each) { return TryKey(each...); }));
+    const auto visit = [&](const RecordKeyFields& key, uint8_t db, const Record& record) {
+      const bool matches = !selection.pattern.has_value() || GlobMatch(*selection.pattern, key.key);
+      return matches ? TryKey(key, db, record) : SkipKey();
+    };
+    status_.Update(ForEachSnapshotKey(files_, snapshot_, visit, selection.db));
     out_.Raw(kEndOpcode);
     out_.Fixed64(Crc64(buffer_, crc_));
     Flush();
@@ -70,9 +75,17 @@ class RdbExport {
   }
 
  private:
+  absl::Status Progress() const {
+    return control_.on_progress(JobControl::Stage::kKeys, summary_.keys + skipped_keys_,
+                                snapshot_.keys);
+  }
+
+  absl::Status SkipKey() {
+    return ++skipped_keys_ % kSkippedKeysPerReport == 0 ? Progress() : absl::OkStatus();
+  }
+
   void Flush() {
-    if (status_.ok())
-      status_ = control_.on_progress(JobControl::Stage::kKeys, summary_.keys, snapshot_.keys);
+    if (status_.ok()) status_ = Progress();
     if (status_.ok()) status_ = sink_(buffer_);
     crc_ = Crc64(buffer_, crc_);
     summary_.bytes += buffer_.size();
@@ -164,6 +177,7 @@ class RdbExport {
   RdbWriter out_{&buffer_};
   uint64_t crc_ = 0;  // of what has left the buffer
   std::optional<uint8_t> db_;
+  uint64_t skipped_keys_ = 0;
   ExportSummary summary_;
   absl::Status status_;  // the first error
 };
@@ -193,14 +207,14 @@ std::string ExportSummary::Omitted() const {
 }
 
 absl::StatusOr<ExportSummary> WriteRdb(RecordFiles& files, RdbVersion version, const ByteSink& sink,
-                                       const JobControl& control) {
+                                       const JobControl& control, const KeySelection& selection) {
   const auto snapshot = files.Summary();
   if (!snapshot.ok()) return snapshot.status();
   const auto lack = files.Get(kPartialEntry);
   if (!lack.ok()) return lack.status();
   RdbExport rdb(files, *snapshot, version, sink, control);
   rdb.Tolerate(*lack);
-  return rdb.Run();
+  return rdb.Run(selection);
 }
 
 absl::StatusOr<ExportSummary> ExportCluster(const SnapshotSource& source, const std::string& dir,

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "backup/key_selection.h"
 #include "backup/snapshot_download.h"
 
 namespace kindred {
@@ -39,7 +40,8 @@ struct ExportSummary {
 };
 
 absl::StatusOr<ExportSummary> WriteRdb(RecordFiles& files, RdbVersion version, const ByteSink& sink,
-                                       const JobControl& control);
+                                       const JobControl& control,
+                                       const KeySelection& selection = {});
 
 // The snapshot passes through a temporary file in `dir`, since a collection's pages arrive in
 // another order than they are read.

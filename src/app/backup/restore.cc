@@ -4,14 +4,15 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/match.h"
-#include "absl/strings/str_split.h"
 #include "backup/rdb_export.h"
+#include "backup/restored_users.h"
 #include "backup/snapshot_keys.h"
 #include "base/byte_pipe.h"
 #include "base/quoted.h"
 #include "fmt/format.h"
+#include "import/metered_source.h"
 #include "system/start_thread.h"
+#include "tools/interrupt.h"
 
 namespace kindred {
 namespace {
@@ -46,36 +47,35 @@ absl::Status CheckRestoreTarget(RedisClient& client, const SnapshotSummary& snap
     if ((*size)->type == REDIS_REPLY_ERROR)
       return absl::UnavailableError(fmt::format("{} answers: {}", client.name(), (*size)->str));
     if ((*size)->integer > 0) {
-      return absl::FailedPreconditionError(
-          fmt::format("{} has keys in database {}; a backup is restored only into an empty cluster",
-                      client.name(), db));
+      return absl::FailedPreconditionError(fmt::format(
+          "{} has keys in database {}; a backup is restored only into an empty cluster, "
+          "unless --db or --match selects a part of it",
+          client.name(), db));
     }
   }
   return absl::OkStatus();
 }
 
-// The backup becomes an RDB stream, which is imported. Returns the keys with siblings, too.
-absl::StatusOr<std::pair<LoadSummary, uint64_t>> RestoreKeys(RecordFiles& files,
-                                                             RetryingClient& target,
-                                                             const LoadOptions& options,
-                                                             const JobControl& control) {
+// The backup becomes an RDB stream, which `load` reads.
+absl::StatusOr<ExportSummary> PipeAsRdb(RecordFiles& files, const KeySelection& selection,
+                                        const JobControl& of_writer,
+                                        absl::FunctionRef<absl::Status(ByteSource&)> load) {
   BytePipe pipe;
   absl::StatusOr<ExportSummary> written;
   std::thread writer = StartThread([&] {
     const auto sink = [&](std::string_view bytes) {
       return pipe.Write(bytes) ? absl::OkStatus() : absl::CancelledError();
     };
-    written = WriteRdb(files, RdbVersion::kRedis88, sink, {});
+    written = WriteRdb(files, RdbVersion::kRedis88, sink, of_writer, selection);
     pipe.Close(BytePipe::State::kComplete);
   });
   PipeSource source(pipe);
-  const auto loaded = LoadRdb(source, target, options);
+  const absl::Status loaded = load(source);
   pipe.Close(BytePipe::State::kBroken);
   writer.join();
   if (!written.ok() && !absl::IsCancelled(written.status())) return written.status();
-  if (!loaded.ok()) return loaded.status();
-  std::ranges::for_each(written->Gaps(), control.on_warning);
-  return std::pair(*loaded, written->with_siblings);
+  if (!loaded.ok()) return loaded;
+  return written;
 }
 
 // A write with an empty context replaces nothing. The newest version is written last.
@@ -114,58 +114,49 @@ absl::Status RestoreAllSiblings(RecordFiles& files, const SnapshotSummary& snaps
   return ForEachSnapshotKey(files, snapshot, restore);
 }
 
-// "user", the name, and the rules. The selectors come last, and each is one word: ACL SETUSER would
-// end it early at a pattern that ends with ")".
-std::vector<std::string> WordsOfUserLine(absl::string_view line) {
-  std::vector<std::string> words;
-  for (const absl::string_view word : absl::StrSplit(line, ' ')) {
-    if (words.size() > 2 && words.back().starts_with('(') && !absl::StartsWith(word, "(")) {
-      words.back().append(" ").append(word.data(), word.size());
-    } else {
-      words.emplace_back(word);
-    }
-  }
-  return words;
+// The cluster's users need not be readable if they make no difference.
+absl::StatusOr<RestoredUsers> PlanUsers(const std::string& users, const RestoreTarget& cluster,
+                                        RedisClient& client) {
+  const auto reply = client.Ask({"ACL", "LIST"});
+  if (!reply.ok()) return reply.status();
+  std::string current;
+  for (const redisReply* line : absl::MakeConstSpan((*reply)->element, (*reply)->elements))
+    current.append(line->str, line->len).append("\n");
+  RestoredUsers plan = RestoredUsers::Plan(users, current, cluster.user, cluster.replaces_users);
+  if ((*reply)->type != REDIS_REPLY_ERROR || cluster.replaces_users || plan.commands.empty())
+    return plan;
+  return absl::FailedPreconditionError(fmt::format(
+      "{} answers: {}; only --replace-users works without ACL LIST", client.name(), (*reply)->str));
 }
 
-// Restoring it would open a protected cluster to everybody.
-bool IsOpenDefaultUser(const std::vector<std::string>& words) {
-  const auto has = [&](std::string_view word) { return std::ranges::count(words, word) > 0; };
-  return words[1] == "default" && has("on") && has("nopass") && has("~*") &&
-         words.back() == "+@all";
-}
-
-// The own user comes last, as it may lose its permissions.
-absl::Status RestoreUsersAndEnd(const std::string& users, std::string_view own_user,
-                                RedisClient& client) {
-  std::vector<std::string> own;
-  for (const absl::string_view line : absl::StrSplit(users, '\n')) {
-    std::vector<std::string> words = WordsOfUserLine(line);
-    if (words.size() < 2 || IsOpenDefaultUser(words)) continue;
-    const std::string user = words[1];
-    words.erase(words.begin(), words.begin() + 2);
-    words.insert(words.begin(), {"ACL", "SETUSER", user, "reset"});
-    if (user == own_user) {
-      own = std::move(words);
-    } else if (const auto reply = client.AskText(words); !reply.ok()) {
-      return reply.status();
-    }
+absl::StatusOr<RestoredUsers> RestoreUsersAndEnd(const std::string& users,
+                                                 const RestoreTarget& cluster) {
+  auto client = cluster.connect();
+  auto plan = client.ok() ? PlanUsers(users, cluster, *client) : client.status();
+  if (!plan.ok()) return plan;
+  auto& commands = plan->commands;
+  const bool changes_own = !commands.empty() && commands.back()[2] == cluster.user;
+  commands.insert(commands.end() - (changes_own ? 1 : 0),
+                  RetryingClient::Command{"DEL", kRestoringKey});
+  for (const auto& command : commands) {
+    if (const auto reply = client->AskText(command); !reply.ok()) return reply.status();
   }
-  const auto ended = client.AskText({"DEL", kRestoringKey});
-  return ended.ok() && !own.empty() ? client.AskText(own).status() : ended.status();
+  return plan;
 }
 
 }  // namespace
 
-absl::StatusOr<LoadSummary> RestoreBackup(RecordFiles& files, const std::string& name,
-                                          const RetryingClient::Connect& connect,
-                                          std::string_view user, const JobControl& control) {
+absl::StatusOr<RestoreSummary> RestoreBackup(RecordFiles& files, const std::string& name,
+                                             const RestoreTarget& cluster,
+                                             const JobControl& control) {
   const auto snapshot = files.Summary();
   const auto users = snapshot.ok() ? files.Get(kUsersEntry) : snapshot.status();
-  auto client = users.ok() ? connect() : users.status();
+  auto client = users.ok() ? cluster.connect() : users.status();
   if (!client.ok()) return client.status();
   if (absl::Status status = CheckRestoreTarget(*client, *snapshot, name); !status.ok())
     return status;
+  // It is made anew at the end, since users may change meanwhile.
+  if (const auto plan = PlanUsers(*users, cluster, *client); !plan.ok()) return plan.status();
 
   uint64_t keys = 0;
   LoadOptions options;
@@ -178,19 +169,51 @@ absl::StatusOr<LoadSummary> RestoreBackup(RecordFiles& files, const std::string&
   options.is_cancelled = [&] {
     return !control.on_progress(JobControl::Stage::kKeys, keys, snapshot->keys).ok();
   };
-  RetryingClient target(connect, options.is_cancelled);
+  RetryingClient target(cluster.connect, options.is_cancelled);
   if (const auto reply = target.Ask({"SET", kRestoringKey, name}); !reply.ok())
     return reply.status();
   if (absl::Status status = target.LoadInBulk(); !status.ok()) return status;
-  const auto restored = RestoreKeys(files, target, options, control);
-  absl::Status status = restored.status();
-  if (status.ok() && restored->second > 0)
+  absl::StatusOr<LoadSummary> loaded;
+  const auto written = PipeAsRdb(files, {}, {}, [&](ByteSource& source) {
+    loaded = LoadRdb(source, target, options);
+    return loaded.status();
+  });
+  absl::Status status = written.status();
+  if (status.ok() && written->with_siblings > 0)
     status = RestoreAllSiblings(files, *snapshot, target, control);
   if (!status.ok()) return status;
-  client = connect();
-  status = client.ok() ? RestoreUsersAndEnd(*users, user, *client) : client.status();
-  if (!status.ok()) return status;
-  return restored->first;
+  std::ranges::for_each(written->Gaps(), control.on_warning);
+  cluster.on_keys_restored();
+  const auto plan = RestoreUsersAndEnd(*users, cluster);
+  if (!plan.ok()) return plan.status();
+  return RestoreSummary{*loaded, plan->sentences};
+}
+
+absl::StatusOr<LiveLoadSummary> RestoreSelection(RecordFiles& files, const KeySelection& selection,
+                                                 bool replaces,
+                                                 const RetryingClient::Connect& connect,
+                                                 const JobControl& control) {
+  LoadOptions options;
+  options.bytes_per_s = control.bytes_per_s;
+  options.is_cancelled = IsInterrupted;
+  RetryingClient target(connect, options.is_cancelled);
+  if (absl::Status status = target.LoadInBulk(); !status.ok()) return status;
+  absl::StatusOr<LiveLoadSummary> loaded;
+  const auto written = PipeAsRdb(files, selection, control, [&](ByteSource& source) {
+    LoadSummary read;
+    MeteredSource metered(source, options, read);
+    LiveLoader loader(target, options, replaces);
+    loaded = loader.Finish(ParseRdbFile(metered, loader));
+    return loaded.status();
+  });
+  if (!written.ok()) return written.status();
+  std::ranges::for_each(written->Gaps(), control.on_warning);
+  if (written->with_siblings > 0) {
+    control.on_warning(
+        fmt::format("{} of the keys had siblings, of which only the newest is restored",
+                    written->with_siblings));
+  }
+  return loaded;
 }
 
 }  // namespace kindred

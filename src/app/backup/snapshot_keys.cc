@@ -6,11 +6,11 @@
 namespace kindred {
 
 absl::Status ForEachSnapshotKey(RecordFiles& files, const SnapshotSummary& summary,
-                                SnapshotKeyVisit visit) {
+                                SnapshotKeyVisit visit, std::optional<int> only_db) {
   uint64_t keys = 0;
   for (uint8_t db = 0; db < DatabaseMap::kSize; ++db) {
     const uint8_t stored = summary.databases.Stored(db);
-    if ((summary.used_dbs >> stored & 1) == 0) continue;
+    if ((summary.used_dbs >> stored & 1) == 0 || only_db.value_or(db) != db) continue;
     for (files.Seek(""); files.valid() && IsRecordKey(files.key()); files.Next()) {
       if (FlaggedDbOf(files.key()) != stored) continue;
       const std::optional<Record> record = DecodeStoredRecord(files.value());
@@ -20,7 +20,7 @@ absl::Status ForEachSnapshotKey(RecordFiles& files, const SnapshotSummary& summa
       ++keys;
     }
   }
-  if (!files.status().ok() || keys == summary.keys) return files.status();
+  if (!files.status().ok() || only_db.has_value() || keys == summary.keys) return files.status();
   return absl::DataLossError("the snapshot does not have as many keys as its summary says");
 }
 

@@ -3,6 +3,7 @@
 #define KINDRED_BACKUP_SNAPSHOT_KEYS_H_
 
 #include <cstdint>
+#include <optional>
 #include <string_view>
 
 #include "absl/functional/function_ref.h"
@@ -18,7 +19,7 @@ namespace kindred {
 using SnapshotKeyVisit =
     absl::FunctionRef<absl::Status(const RecordKeyFields& key, uint8_t db, const Record& record)>;
 absl::Status ForEachSnapshotKey(RecordFiles& files, const SnapshotSummary& summary,
-                                SnapshotKeyVisit visit);
+                                SnapshotKeyVisit visit, std::optional<int> only_db = {});
 
 // It has siblings that cannot be merged.
 bool HasConflict(const Record& record);

@@ -149,7 +149,8 @@ def test_the_backup_timer_is_off_until_it_is_enabled(directory):
         override.write_text("[Timer]\nOnActiveSec=1ms\nAccuracySec=1ms\nRandomizedDelaySec=0\n")
         there.run("systemctl", "enable", "--now", "kindred-backup.timer")
         wait_until(lambda: sorted(os.listdir(root / "var/lib/kindred-backup")) ==
-                   ["000002.data", "000002.manifest", "lock"], 30, "the timer has taken a backup")
+                   ["000002.cluster", "000002.data", "000002.manifest", "lock"], 30,
+                   "the timer has taken a backup")
         assert there.run("dpkg", "--purge", "kindred")[0] == 0
         assert (root / "var/lib/kindred-backup/000002.data").exists()
 

@@ -170,7 +170,7 @@ def test_interrupted_commands_spoil_nothing_and_run_again(directory):
     backup = started("backup", address(node), folder, "--rate", "20kb")
     backup.send_signal(signal.SIGINT)
     assert backup.wait(30) == 130
-    assert sorted(os.listdir(folder)) == ["000001.data", "000001.manifest", "lock"]
+    assert sorted(os.listdir(folder)) == ["000001.cluster", "000001.data", "000001.manifest", "lock"]
 
     node.client()("flushall")
     restore = started("restore", folder, address(node), "--rate", "50kb")

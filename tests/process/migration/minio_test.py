@@ -96,7 +96,7 @@ def test_keep_finds_its_backups_behind_a_full_page_of_other_objects(directory):
     for _ in range(4):
         succeeds("backup", address(node), f"s3://bucket/{prefix}", "--keep", 2)
     assert minio.keys(prefix + "0") == [f"{prefix}00000{number}.{extension}" for number in (3, 4)
-                                        for extension in ("data", "manifest")]
+                                        for extension in ("cluster", "data", "manifest")]
     assert len(minio.keys(prefix + "-")) == 1000
 
 

@@ -4,10 +4,13 @@ minio_test.py has a real one."""
 import collections
 import contextlib
 import gzip
+import os
 import pathlib
 import random
 import signal
+import subprocess
 import threading
+from unittest import SkipTest
 
 from fake_s3 import FakeS3, Object, Request, error
 from kindred import Client, run
@@ -24,7 +27,7 @@ def node_with(directory, megabytes):
 
 
 @contextlib.contextmanager
-def stalled_backup(s3, node, method, key, keep=1):
+def stalled_backup(s3, node, method, key, keep=1, wrapper=()):
     """A backup whose first such request is held up. Yields it, and the function that lets it go on."""
     arrived, released = threading.Event(), threading.Event()
 
@@ -35,7 +38,7 @@ def stalled_backup(s3, node, method, key, keep=1):
         return request.serve()
 
     s3.intercept = intercept
-    with running("backup", address(node), URL, "--keep", keep) as backup:
+    with running("backup", address(node), URL, "--keep", keep, wrapper=wrapper) as backup:
         assert arrived.wait(60)
         yield backup, released.set
     released.set()
@@ -44,7 +47,7 @@ def stalled_backup(s3, node, method, key, keep=1):
 def expire_lease(s3):
     """Also if a renewal is still on its way."""
     with s3.lock:
-        s3.objects["b/lock"] = Object(s3.objects["b/lock"].body + b".", modified=1)
+        s3.objects["b/lock"] = Object(s3.objects["b/lock"].body[:-1] + b"000\n", modified=1)
 
 
 def test_all_four_commands_work_and_a_bucket_has_the_files_of_a_folder(directory):
@@ -114,6 +117,55 @@ def test_an_interrupted_upload_is_no_backup_and_its_parts_are_removed(directory)
         assert list(s3.uploads) == [("b/000001.data.foreign", "id")]
 
 
+def check_sigterm(directory, *wrapper):
+    node = node_with(directory, 9)
+    with FakeS3() as s3, stalled_backup(s3, node, "PUT", "b/000001.data", 1, ("setsid", *wrapper)) as (backup, _):
+        os.killpg(backup.pid, signal.SIGTERM)  # unshare itself does not heed it
+        assert backup.wait(30) == 143 and not s3.uploads
+        assert list(s3.objects) == ["b/lock"] and s3.objects["b/lock"].body == b""
+
+
+def test_sigterm_aborts_the_upload_and_frees_the_lease(directory):
+    check_sigterm(directory)
+
+
+def test_so_it_does_in_process_1(directory):
+    wrapper = ("unshare", "--pid", "--kill-child", "--mount-proc")
+    if subprocess.run([*wrapper, "true"], capture_output=True).returncode != 0:
+        raise SkipTest("it needs a PID namespace")
+    check_sigterm(directory, *wrapper)
+
+
+def test_a_success_that_is_cut_off_is_retried(directory):
+    node, attempts = node_with(directory, 9), collections.Counter()
+
+    def intercept(request):
+        name = (request.command, request.key, *request.query, "range" in request.headers)
+        status, body, headers = reply = request.serve()
+        attempts[name] += status < 300
+        if status >= 300 or attempts[name] > 1:
+            return reply
+        head = f"HTTP/1.1 {status} OK\r\n"
+        if request.command in ("PUT", "HEAD"):
+            return head.encode()
+        head += "".join(f"{name}: {value}\r\n" for name, value in headers.items()) + "\r\n"
+        return head.encode() + (body.encode() if isinstance(body, str) else body)[:10]
+
+    with FakeS3() as s3:
+        s3.intercept = intercept
+        assert "verified backup 1" in succeeds("backup", address(node), URL, "--verify")
+        assert not s3.uploads and s3.objects["b/lock"].body == b""
+
+
+def test_a_foreign_object_named_lock_is_left_alone(directory):
+    node = node_with(directory, 0)
+    with FakeS3() as s3:
+        for foreign in (Object(b"mine"), Object(b"a" * 32 + b" of another tool\n", modified=1)):
+            s3.objects["b/lock"] = foreign
+            fails("not written by Kindred", "backup", address(node), URL)
+            assert s3.objects == {"b/lock": foreign}
+
+
 def test_a_writer_that_has_lost_the_lease_spoils_no_other_backup(directory):
     node = node_with(directory, 0)
     for request in (("PUT", "b/000002.data"), ("PUT", "b/000002.manifest"),
@@ -181,7 +233,7 @@ def test_errors_are_clear_hold_no_secret_and_remove_no_backup(directory):
             assert "the-token" not in said and SECRET_KEY not in said
         s3.intercept = lambda _: (200, "<html></html>", {})
         fails("not that of an S3 server", *backup)
-        assert sorted(s3.objects) == ["b/000001.data", "b/000001.manifest", "b/lock"]
+        assert sorted(s3.objects) == ["b/000001.cluster", "b/000001.data", "b/000001.manifest", "b/lock"]
 
         def ignore_conditions(request):
             request.store = lambda new: s3.objects.update({request.key: new}) or (200, "", {})
@@ -189,7 +241,7 @@ def test_errors_are_clear_hold_no_secret_and_remove_no_backup(directory):
 
         s3.intercept = ignore_conditions
         assert "ignores conditional writes" in succeeds(*backup)
-        assert sorted(s3.objects) == ["b/000002.data", "b/000002.manifest", "b/lock"]
+        assert sorted(s3.objects) == ["b/000002.cluster", "b/000002.data", "b/000002.manifest", "b/lock"]
 
 
 def test_a_read_that_fails_at_any_point_ends_an_export_with_its_reason(directory):
