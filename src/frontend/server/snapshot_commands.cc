@@ -1,6 +1,7 @@
 // KINDRED SNAPSHOT, and as much of REPLCONF and SYNC as redis-cli needs to fetch RDB files.
 #include <memory>
 
+#include "absl/strings/numbers.h"
 #include "acl/acl_check.h"
 #include "base/number.h"
 #include "clients/cluster_client.h"
@@ -58,7 +59,8 @@ bool MayTakeSnapshots(Session& session, Args args) {
 }
 
 const CommandRow* SnapshotAtNode(Session& session, Args args) {
-  const bool is_local = SameWord(args[2], "done") || SameWord(args[2], "indexes");
+  const bool is_local = SameWord(args[2], "done") || SameWord(args[2], "indexes") ||
+                        SameWord(args[2], "restored") || SameWord(args[2], "history");
   return MayTakeSnapshots(session, args) && !is_local ? &kSnapshotRow : nullptr;
 }
 
@@ -79,7 +81,7 @@ std::string IndexScript(const Catalogs& catalogs, const DatabaseMap& databases) 
   return script;
 }
 
-// What the node does not run: DONE, INDEXES, and all forms for a user who lacks the permission.
+// What the node does not run: the local forms, and all forms for a user who lacks the permission.
 void SnapshotAtSession(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   if (!MayTakeSnapshots(session, args))
     return reply.Error("NOPERM a snapshot needs the permission to run the 'sync' command");
@@ -87,10 +89,22 @@ void SnapshotAtSession(Session& session, Args args, ReplyWriter& reply, uint64_t
     return reply.Bulk(IndexScript(session.server().shared().indexes().Current()->catalogs,
                                   session.node().view().topology().databases()));
   }
+  LastBackup& last = session.server().last_backup();
+  if (args.size() == 3 && SameWord(args[2], "history")) {
+    reply.Array(2);
+    reply.Integer(static_cast<int64_t>(last.unix_s()));
+    return reply.Bulk(last.restored() == 0 ? "" : std::to_string(last.restored()));
+  }
+  if (args.size() == 4 && SameWord(args[2], "restored")) {
+    uint64_t checksum = 0;
+    if (!absl::SimpleAtoi(std::string(args[3]), &checksum)) return reply.Error(kNotInteger);
+    session.HoldReplyUntil(last.SetRestored(checksum));
+    return reply.Simple("OK");
+  }
   if (args.size() != 4 || !SameWord(args[2], "done")) return reply.Error(kSyntax);
   const int64_t unix_s = ParseInt64(args[3]).value_or(-1);
   if (unix_s < 0) return reply.Error(kNotInteger);
-  session.HoldReplyUntil(session.server().last_backup().Set(unix_s));
+  session.HoldReplyUntil(last.Set(unix_s));
   reply.Simple("OK");
 }
 
@@ -116,13 +130,14 @@ constexpr SessionCommand kSnapshotCommands[] = {
              .arity = -3,
              .flags = kFlagAdmin | kFlagNoScript | kFlagNoMulti | kFlagSkipSlowlog,
              .summary = "Takes a snapshot of the cluster, or reads its next page, for kindred "
-                        "backup and kindred export. DONE records the time of a complete backup.",
+                        "backup and kindred export. DONE records the time of a complete backup, "
+                        "RESTORED the checksum of a restored one, and HISTORY returns both.",
              .since = "0.2.0",
              .group = "server",
              .complexity = "O(count)",
-             .arguments =
-                 "action=BEGIN|NEXT|INDEXES|DONE [PARTIAL] [count:integer] [slots={from:integer "
-                 "until:integer}] [unix-time:integer]",
+             .arguments = "action=BEGIN|NEXT|INDEXES|DONE|RESTORED|HISTORY [PARTIAL] "
+                          "[count:integer] [slots={from:integer "
+                          "until:integer}] [unix-time:integer] [checksum]",
              .tips = "nondeterministic_output"},
      .run = SnapshotAtSession,
      .at_node = SnapshotAtNode},

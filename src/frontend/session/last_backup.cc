@@ -9,21 +9,36 @@ namespace kindred {
 namespace {
 
 constexpr char kLastBackupKey[] = "last-backup";
+constexpr char kRestoredBackupKey[] = "restored-backup";
+
+uint64_t LoadBackupFact(Store& store, const char* key) {
+  std::string bytes;
+  return store.Load(Column::kMeta, key, &bytes) == Found::kFound ? ByteReader(bytes).U64() : 0;
+}
+
+uint64_t StoreBackupFact(Store& store, const char* key, uint64_t number) {
+  std::string bytes;
+  ByteWriter(&bytes).U64(number);
+  Batch batch;
+  batch.Put(Column::kMeta, key, std::move(bytes));
+  return store.Commit(std::move(batch));
+}
 
 }  // namespace
 
-LastBackup::LastBackup(Store& store) : store_(store) {
-  if (std::string bytes; store.Load(Column::kMeta, kLastBackupKey, &bytes) == Found::kFound)
-    unix_s_ = ByteReader(bytes).U64();
-}
+LastBackup::LastBackup(Store& store)
+    : store_(store),
+      unix_s_(LoadBackupFact(store, kLastBackupKey)),
+      restored_(LoadBackupFact(store, kRestoredBackupKey)) {}
 
 uint64_t LastBackup::Set(uint64_t unix_s) {
   unix_s_ = unix_s;
-  std::string bytes;
-  ByteWriter(&bytes).U64(unix_s);
-  Batch batch;
-  batch.Put(Column::kMeta, kLastBackupKey, std::move(bytes));
-  return store_.Commit(std::move(batch));
+  return StoreBackupFact(store_, kLastBackupKey, unix_s);
+}
+
+uint64_t LastBackup::SetRestored(uint64_t checksum) {
+  restored_ = checksum;
+  return StoreBackupFact(store_, kRestoredBackupKey, checksum);
 }
 
 }  // namespace kindred
