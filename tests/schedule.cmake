@@ -12,6 +12,7 @@ set(KINDRED_SIDE_BY_SIDE
   outage founding import live_import live_import_sources local join acl metrics
   collection_conflicts reclaim rest undecodable disk_faults export sentinel majority gossip
   json_and_bloom search_twin search_cluster search_definitions redis_compat_search s3 migrate valkey_server_commands
+  s3_providers restore
   startup_import disk_damage swapdb avg_ttl key_events report redis_settings refusals
   released_data older_peers install package surroundings config links subcommands command_list
   secrets headers finalize pushes queued_commands cold_reads)
@@ -66,8 +67,10 @@ set(KINDRED_LONG
   remove_dead:*too_few_would*,*has_the_option,*one_other_still*,*of_two_dead*
   repair:*dies_in_the_middle*,*who_interrupts*
   restart:*expire_together*
+  restore:*every_type,*has_expired*
   returning:*rolling_restart*
   rolling:*is_rotated*
+  s3_providers:*before_they_expire*,*as_r2*
   script_keyspace:*many_keys_on_three*,*many_keys_of_one_slot
   search_cluster:*joins_or*,*frees_its*
   sites:*repairs_a_node*,*large_hash*,*combines_keys*,*home_site_of_three,*second_site*
