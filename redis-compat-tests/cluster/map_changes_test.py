@@ -170,6 +170,9 @@ def test_redis_py_finds_a_node_that_has_come_back(directory):
     expect_all_keys(idle)
     assert sorted(before.scan_iter(count=100)) == KEYS
     for client in (user, before):
+        get_all(client)
+        assert len(client.get_primaries()) == 2, "MOVED has not waited for the clients' backoff"
+        client.nodes_manager.initialize()
         expect_traffic(client, away)
         expect_all_keys(client)
 

@@ -179,6 +179,7 @@ void TestNode::OnLinkDown(size_t peer, uint64_t now_ms) {
 }
 
 void TestNode::OnTick(uint64_t now_ms) {
+  if (tasks_every_ms != 0) outside_.load();
   LookAtWallClock(now_ms);
   ServeAll([&](Node& node) { node.OnTick(now_ms); }, now_ms);
 }
@@ -219,7 +220,8 @@ void TestNode::RunLoads(Loop& loop, uint64_t now_ms) {
     loop.node->OnScanned(scan.ticket, ReadPage(store_, scan), now_ms);
   }
   std::vector<Outbox::Task> tasks;
-  tasks.swap(loop.tasks);
+  if (tasks_every_ms == 0 || now_ms >= tasks_ms_ + tasks_every_ms) tasks.swap(loop.tasks);
+  if (!tasks.empty()) tasks_ms_ = now_ms;
   for (const Outbox::Task& task : tasks) {
     task.run();
     loop.node->OnComputed(task.request, now_ms);

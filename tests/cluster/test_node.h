@@ -84,6 +84,8 @@ class TestNode {
   void RunLoads(uint64_t now_ms);  // loads and scans that were asked for
   void EndTurn(uint64_t now_ms);
 
+  // Slow workers: they finish their tasks only so often.
+  uint64_t tasks_every_ms = 0;
   // Sees what is published to the clients of this node.
   std::function<void(const Publish&)> on_publish;
   // For real sessions: gets the replies that no Done waits for, before they are durable.
@@ -138,6 +140,7 @@ class TestNode {
   std::string id_;
   std::vector<std::string> ids_;
   uint64_t life_ = 0;
+  uint64_t tasks_ms_ = 0;  // when some were last run
   std::unique_ptr<Shared> shared_;
   std::vector<Loop> loops_;
   uint64_t last_immediate_ =

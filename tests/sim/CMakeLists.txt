@@ -28,7 +28,7 @@ add_executable(cost_table cost_table.cc)
 target_link_libraries(cost_table PRIVATE kindred_sim_world)
 kindred_use_precompiled_headers(kindred_headers cost_table)
 
-add_executable(sim_search_test search_test.cc searches.cc)
+add_executable(sim_search_test search_test.cc return_test.cc searches.cc)
 target_link_libraries(sim_search_test PRIVATE kindred_sim_world kindred_server GTest::gtest GTest::gtest_main)
 kindred_use_precompiled_headers(kindred_headers sim_search_test)
 kindred_optimize_less(sim_search_test)
@@ -36,7 +36,7 @@ kindred_test(sim_search sim 1200 sim_search_test --gtest_filter=-SearchSabotage.
 kindred_test(soak_search soak 2400 ${CMAKE_COMMAND} -E env SEARCH_SEEDS=2000 $<TARGET_FILE:sim_search_test>)
 
 file(GLOB sim_tests CONFIGURE_DEPENDS *_test.cc)
-list(FILTER sim_tests EXCLUDE REGEX "/search_test.cc$")
+list(FILTER sim_tests EXCLUDE REGEX "/(search|return)_test.cc$")
 add_executable(sim_test ${sim_tests})
 target_link_libraries(sim_test PRIVATE kindred_sim_world kindred_server GTest::gtest GTest::gtest_main)
 kindred_use_precompiled_headers(kindred_headers sim_test)

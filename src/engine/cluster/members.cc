@@ -15,6 +15,13 @@ Members::Members(const Deps& deps, DisplacedKeys& displaced_keys, std::string_vi
 
 // --- heartbeats
 
+// By the latest view, as it may have changed in this turn.
+SyncState Members::SyncStateToTell(const Turn& turn) const {
+  if (turn.loop != 0) return {};
+  const auto view = deps_.cluster.view();
+  return view->peer_version() >= kSyncStateVersion ? view->sync_state(kSelf) : SyncState();
+}
+
 template <typename AnyHeartbeat>
 AnyHeartbeat Members::HeartbeatOf(uint64_t id, uint64_t asked_ms, const Turn& turn) {
   DotClock& clock = deps_.clock;
@@ -27,7 +34,8 @@ AnyHeartbeat Members::HeartbeatOf(uint64_t id, uint64_t asked_ms, const Turn& tu
           turn.view->addresses(),
           deps_.time.TellClocks(asked_ms, turn.arrived_ms),
           turn.view->refuses_writes(kSelf),
-          deps_.decisions.own_parts_from_ms()};
+          deps_.decisions.own_parts_from_ms(),
+          SyncStateToTell(turn)};
 }
 
 template <typename AnyHeartbeat>
@@ -56,8 +64,9 @@ void Members::Learn(Peer from, const AnyHeartbeat& heartbeat, const Turn& turn) 
 }
 
 void Members::SendHeartbeat(Peer peer, const Turn& turn) {
-  turn.out->sends.push_back(
-      {peer, turn.loop, HeartbeatOf<Heartbeat>(++last_id_, turn.now_ms, turn)});
+  auto heartbeat = HeartbeatOf<Heartbeat>(++last_id_, turn.now_ms, turn);
+  if (!turn.view->IsMember(peer)) heartbeat.sync_state = {};  // it may run an older release
+  turn.out->sends.push_back({peer, turn.loop, std::move(heartbeat)});
 }
 
 void Members::OnMessage(Peer from, LinkId link, Heartbeat message, const Turn& turn) {
@@ -67,8 +76,9 @@ void Members::OnMessage(Peer from, LinkId link, Heartbeat message, const Turn& t
   if (turn.loop == 0 && !turn.view->is_alone() && !Sabotaged(deps_.settings.rules.tell_version)) {
     turn.out->answers.push_back({link, 0, VersionToTell(*turn.view)});
   }
-  turn.out->answers.push_back(
-      {link, 0, HeartbeatOf<HeartbeatSeen>(message.id, message.clocks.asked_ms, turn)});
+  auto seen = HeartbeatOf<HeartbeatSeen>(message.id, message.clocks.asked_ms, turn);
+  if (!turn.view->IsMember(from)) seen.sync_state = {};
+  turn.out->answers.push_back({link, 0, std::move(seen)});
 }
 
 // A node that joins compares its clock before it is a member, or it would name its first dots by
@@ -97,7 +107,10 @@ std::set<Peer> Members::TellMembers(const Message& message, const Turn& turn) {
 void Members::OnTick(const Turn& turn) {
   // That others are to write in this node's place they hear at once.
   const bool refuses_writes = turn.view->refuses_writes(kSelf);
-  const bool is_news = refuses_writes != std::exchange(told_refuses_writes_, refuses_writes);
+  const SyncState sync_state = SyncStateToTell(turn);
+  const bool is_news = refuses_writes != told_refuses_writes_ || sync_state != told_sync_state_;
+  told_refuses_writes_ = refuses_writes;
+  told_sync_state_ = sync_state;
   if (is_news || turn.now_ms >= next_heartbeat_ms_) {
     next_heartbeat_ms_ = turn.now_ms + deps_.settings.heartbeat_ms;
     TellMembers(HeartbeatOf<Heartbeat>(++last_id_, turn.now_ms, turn), turn);

@@ -162,6 +162,7 @@ class Members {
     std::set<Peer> survivors = {};
   };
 
+  SyncState SyncStateToTell(const Turn& turn) const;
   template <typename AnyHeartbeat>
   AnyHeartbeat HeartbeatOf(uint64_t id, uint64_t asked_ms, const Turn& turn);
   template <typename AnyHeartbeat>
@@ -254,6 +255,7 @@ class Members {
   uint64_t last_id_ = 0;
   uint64_t next_heartbeat_ms_ = 0;
   bool told_refuses_writes_ = false;
+  SyncState told_sync_state_;
   JoinState join_state_ = JoinState::kNone;
   ChangeFailure join_failure_;
   Peer seed_ = kSelf;

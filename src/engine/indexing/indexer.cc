@@ -31,9 +31,10 @@ constexpr uint64_t kIndexerStuckMs = 5000;
 Indexer::Indexer(const Deps& deps)
     : deps_(deps),
       backlog_(deps.stripes.index_backlog()),
-      back_pressure_(backlog_, deps.indexes.counters()),
+      back_pressure_(deps.rules, backlog_, deps.indexes.counters()),
       builds_(deps.indexes.builds()),
-      step_keys_(kStepKeysMin) {}
+      step_keys_(kStepKeysMin),
+      round_keys_(deps.stripes.size()) {}
 
 void Indexer::OnTick(const Turn& turn) {
   RequeuePostponed(turn.now_ms);
@@ -41,7 +42,7 @@ void Indexer::OnTick(const Turn& turn) {
   const bool is_built = snapshot_ == deps_.indexes.Current() && is_built_;
   const bool is_stuck =
       deps_.disk.failed() || (is_busy_ && turn.now_ms > begun_ms_ + kIndexerStuckMs);
-  back_pressure_.OnTick({step_keys_, is_stuck, is_built}, turn);
+  back_pressure_.OnTick({step_keys_, is_stuck, is_built, is_loaded_, rounds_}, turn);
   if (Sabotaged(deps_.rules.index_first))
     backlog_.holds_filling = backlog_.holds_background = false;
 }
@@ -49,6 +50,12 @@ void Indexer::OnTick(const Turn& turn) {
 void Indexer::GoOn(const Turn& turn) {
   if (is_busy_ || deps_.disk.failed()) return;
   if (snapshot_ != deps_.indexes.Current()) return FollowDefinitions(turn);
+  if (turn.view->sync_state(kSelf).is_catching_up) {
+    CountRound();
+    is_loaded_ = std::ranges::none_of(indexes_, [this](const DbIndex& index) {
+      return deps_.indexes.vectors().NeedsLoading(*index.definition);
+    });
+  }
   const size_t queued = backlog_.queued;
   const bool are_marks_due =
       (queued >= kGatheredKeys && !was_idle_) || (queued > 0 && turn.now_ms >= marked_at_ms_);
@@ -114,6 +121,7 @@ Indexer::Keys Indexer::TakeMarked() {
     std::lock_guard lock(stripe.mutex());
     taken.clear();
     stripe.stale().Take(stripe.stale().queued() * step_keys_ / queued + 1, &taken);
+    round_keys_[next_stripe_] -= std::min(round_keys_[next_stripe_], taken.size());
     for (std::string& key : taken) keys.push_back({next_stripe_, std::move(key)});
   }
   return keys;
@@ -138,6 +146,16 @@ void Indexer::ClearMarks(const Keys& keys, uint64_t now_ms) {
   // With nothing but writes in flight, the next step would find the same.
   was_idle_ = batch.empty() && keys.size() >= backlog_.queued;
   if (!batch.empty()) deps_.store.Commit(std::move(batch));
+}
+
+// REQUIRES: no step is under way
+void Indexer::CountRound() {
+  if (std::ranges::any_of(round_keys_, [](size_t keys) { return keys > 0; })) return;
+  ++rounds_;
+  for (uint32_t i = 0; i < deps_.stripes.size(); ++i) {
+    std::lock_guard lock(deps_.stripes[i].mutex());
+    round_keys_[i] = deps_.stripes[i].stale().queued();
+  }
 }
 
 void Indexer::RequeuePostponed(uint64_t now_ms) {

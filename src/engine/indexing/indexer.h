@@ -55,6 +55,7 @@ class Indexer {
   void IndexMarked(const Turn& turn);
   Keys TakeMarked();
   void ClearMarks(const Keys& keys, uint64_t now_ms);
+  void CountRound();
   void RequeuePostponed(uint64_t now_ms);
 
   bool BeginBackground(const Turn& turn);  // false: there is nothing to do now
@@ -76,6 +77,7 @@ class Indexer {
   std::vector<DbIndex> indexes_;                       // of that
   IndexBuilds builds_;                                 // has all of these
   bool is_built_ = false;                              // all are, durably
+  bool is_loaded_ = false;                             // their vectors, while the node catches up
 
   bool is_busy_ = false;
   bool was_background_ = false;  // the last step
@@ -87,6 +89,8 @@ class Indexer {
   std::map<uint64_t, size_t> build_keys_;  // the same for the build of each index
   uint32_t next_stripe_ = 0;
   size_t next_index_ = 0;
+  uint64_t rounds_ = 0;             // see BackPressure::Progress; counted while the node catches up
+  std::vector<size_t> round_keys_;  // by stripe: what the current round has still to take
   std::deque<std::pair<uint64_t, IndexStep::Key>> postponed_;  // they lack pages; until when
 };
 

@@ -98,8 +98,10 @@ std::vector<std::string> CatchUp::TakeKeys(size_t most, absl::FunctionRef<uint64
   for (Peer peer : missed.peers()) {
     if (!is_on() || !view.TakesCopies(peer)) continue;
     // Each primary knows only of its own writes.
-    if (tells && missed.keys_of(peer) >= kStreamedMissedKeys &&
-        IsWorthStreaming(missed.keys_of(peer) * (view.replicas() - 1), stored())) {
+    const bool streams = tells && missed.keys_of(peer) >= kStreamedMissedKeys &&
+                         IsWorthStreaming(missed.keys_of(peer) * (view.replicas() - 1), stored());
+    const SyncState& sync_state = view.sync_state(peer);
+    if (streams || (peer != kSelf && sync_state.is_backlogged && sync_state.is_repairing)) {
       for (uint32_t vnode : missed.TakeVnodes(peer)) Want(peer, vnode);
     }
     if (MayBeMended(view, peer)) {

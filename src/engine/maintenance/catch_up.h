@@ -45,7 +45,7 @@ class CatchUp {
   // Collects the reasons.
   void OnTick(const Turn& turn);
   // Up to so many record keys that are to be mended now. A peer that has missed a good share of the
-  // `stored` keys is left to stream them.
+  // `stored` keys is left to stream them, and so is one whose indexer sets the pace.
   std::vector<std::string> TakeKeys(size_t most, absl::FunctionRef<uint64_t()> stored,
                                     const Turn& turn);
   // Asks for the comparisons that are due.

@@ -44,11 +44,12 @@ void Evictor::OnTick(const Turn& turn) {
   now_ms_ = turn.now_ms;
   Eviction& eviction = deps_.eviction;
   Heed(eviction.settings(), turn);
+  NoteSyncState(turn);
   CountUses(turn);
   counter_.OnTick(settings_.bytes_max != 0, turn);
   eviction.set_kept_bytes(deps_.stripes.KeptBytes());
   if (settings_.bytes_max == 0) return;
-  if (Excess() == 0) {
+  if (Excess() == 0 || TakesAll(turn)) {
     room_ms_ = turn.now_ms;
     victims_.LookAgain();
   }
@@ -63,7 +64,7 @@ void Evictor::OnTick(const Turn& turn) {
   }
   while (Go(turn)) {
   }
-  const bool refuses = settings_.by == By::kNothing && !turn.view->IsFilling(kSelf);
+  const bool refuses = settings_.by == By::kNothing && !TakesAll(turn);
   eviction.set_recount(!counter_.is_counted() ? Eviction::Recount::kNot
                        : refuses              ? Eviction::Recount::kAlways
                                               : Eviction::Recount::kWhenFull);
@@ -81,6 +82,25 @@ void Evictor::Heed(const EvictionSettings& settings, const Turn& turn) {
   // The last tick under the old limit may have set these after the limit was removed.
   deps_.eviction.set_recount(Eviction::Recount::kNot);
   deps_.eviction.set_room(Eviction::Room::kSome);
+}
+
+void Evictor::NoteSyncState(const Turn& turn) {
+  Eviction& eviction = deps_.eviction;
+  if (turn.view->sync_state(kSelf).is_repairing &&
+      !Sabotaged(deps_.settings.rules.distrust_totals)) {
+    if (stale_since_ms_ == 0) stale_since_ms_ = turn.now_ms;
+    asked_.clear();
+  } else if (!eviction.active_expiry() || eviction.swept_ms() >= stale_since_ms_) {
+    stale_since_ms_ = 0;
+  } else {
+    eviction.WantSweep();
+  }
+}
+
+// The limit is left to the other replicas, if they can be reached.
+bool Evictor::TakesAll(const Turn& turn) const {
+  return turn.view->IsFilling(kSelf) ||
+         (stale_since_ms_ != 0 && !turn.view->sync_state(kSelf).is_isolated);
 }
 
 // --- how keys are used
@@ -135,7 +155,7 @@ Eviction::Room Evictor::FindRoom(const Turn& turn) const {
   const uint64_t excess = Excess();
   const bool is_new = !counter_.is_counted() && turn.now_ms < heeded_ms_ + kFirstLookMs;
   if (is_new) return Room::kScarce;
-  if (excess == 0 || turn.view->IsFilling(kSelf)) return Room::kSome;
+  if (excess == 0 || TakesAll(turn)) return Room::kSome;
   if (settings_.by == By::kNothing || victims_.finds_nothing()) return Room::kNone;
   if (excess <= settings_.bytes_max / 20 + kScarceBytes) return Room::kSome;
   const bool is_stuck = turn.now_ms >= std::max(room_ms_, gone_ms_) + kStuckMs;
@@ -155,7 +175,7 @@ void Evictor::OnVictimsFound(const Turn& turn) {
 bool Evictor::Go(const Turn& turn) {
   const bool may = settings_.by != By::kNothing && may_evict_ > 0 && asked_.empty() &&
                    going_.size() < kGoingMax && !deps_.disk.failed() &&
-                   !turn.view->IsFilling(kSelf);
+                   !turn.view->IsFilling(kSelf) && stale_since_ms_ == 0;
   const uint64_t wanted = may ? Wanted(turn) : 0;
   if (wanted == 0) return false;
   to_go_ = std::min(wanted / victims_.mean_bytes() + 1, may_evict_);

@@ -14,6 +14,9 @@
 // A node enforces its limit on all keys that it holds, whichever node is their primary. So the
 // smallest limit among a key's replicas applies to all of them.
 //
+// A node that has returned still counts keys that were deleted or have expired meanwhile. It evicts
+// and refuses nothing until its repair pass and a sweep have ended (maintenance/return_tracker.h).
+//
 // Each loop's Node has one, which answers others; that of loop 0 evicts.
 #ifndef KINDRED_MAINTENANCE_EVICTOR_H_
 #define KINDRED_MAINTENANCE_EVICTOR_H_
@@ -65,6 +68,8 @@ class Evictor {
   using By = EvictionSettings::By;
 
   void Heed(const EvictionSettings& settings, const Turn& turn);
+  void NoteSyncState(const Turn& turn);
+  bool TakesAll(const Turn& turn) const;
   void CountUses(const Turn& turn);
   Eviction::Room FindRoom(const Turn& turn) const;
   uint64_t Excess() const;
@@ -83,7 +88,8 @@ class Evictor {
   KeptCounter counter_;
   Victims victims_;
   EvictionSettings settings_;
-  uint64_t heeded_ms_ = 0;  // since when they hold
+  uint64_t heeded_ms_ = 0;       // since when they hold
+  uint64_t stale_since_ms_ = 0;  // the totals may be too high; 0: they are right
 
   KeyUses::By counted_by_ = KeyUses::By::kNothing;
   By asked_by_ = By::kNothing;  // another node counts on it

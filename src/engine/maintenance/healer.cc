@@ -43,6 +43,8 @@ Healer::Healer(const Deps& deps, uint32_t loop)
       anti_entropy_(*this, deps.settings.streamed_keys_min),
       filler_({deps.settings, deps.store, deps.cluster}),
       catch_up_(deps.settings, deps.timeout_extension, deps.changes),
+      return_tracker_({deps.settings, deps.cluster, deps.timeout_extension,
+                       deps.stripes.index_backlog(), deps.pacer, anti_entropy_}),
       stream_({deps.settings, deps.store, deps.stripes, deps.clock, deps.cluster, deps.disk,
                deps.timeout_extension, deps.pacer, deps.lease_keeper, deps.counters, deps.waits},
               std::bind_front(&Healer::OnStreamed, this)),
@@ -90,7 +92,19 @@ void Healer::NoteReturns(const ClusterView& view, uint64_t now_ms) {
   }
   std::erase_if(passed_over_, [&](Peer peer) { return !view.IsMember(peer); });
   const bool is_redealt = std::exchange(dealt_epoch_, view.dealt_epoch()) != view.dealt_epoch();
-  if (passed_over_.empty() || (is_redealt && !has_started)) ForgetSlotsWithDead(deps_.stripes);
+  const bool is_minor = TakeOnlySyncStates(view) && !is_redealt;
+  if ((passed_over_.empty() && !is_minor) || (is_redealt && !has_started))
+    ForgetSlotsWithDead(deps_.stripes);
+}
+
+// Whether the view is new for a member's SyncState, and has the same primaries.
+bool Healer::TakeOnlySyncStates(const ClusterView& view) {
+  const auto primaries = std::exchange(primaries_, {});
+  const auto sync_states = std::exchange(sync_states_, {});
+  for (uint32_t vnode = 0; vnode < view.topology().vnode_count(); ++vnode)
+    primaries_.push_back(view.PrimaryOf(vnode));
+  for (Peer peer : view.members()) sync_states_.push_back(view.sync_state(peer));
+  return primaries == primaries_ && sync_states != sync_states_;
 }
 
 bool Healer::IsFilling(const ClusterView& view) const {
@@ -136,6 +150,7 @@ void Healer::OnTick(const Turn& turn) {
   if (loop_ == 0) Scrub(turn);
   ReadPage(turn);
   if (loop_ != 0) return;
+  return_tracker_.OnTick(IsIdle(), turn);
   TickComparisons(turn);
   const bool fills = IsFilling(*turn.view);
   // Also when all has moved meanwhile.
@@ -156,6 +171,8 @@ void Healer::OnTick(const Turn& turn) {
 
 void Healer::MendKeys(bool fills, const Turn& turn) {
   if (to_mend_.empty() || (fills && !stream_.MayGoOn(turn.now_ms))) return;
+  if (turn.view->sync_state(kSelf).is_catching_up && deps_.stripes.index_backlog().holds_background)
+    return;
   const size_t at_once =
       (fills ? kFilledMax : kMendedMax) * WindowFactor(turn.view->longest_round_trip_ms());
   while (!to_mend_.empty() && mending_ < at_once) {
@@ -229,6 +246,7 @@ void Healer::EndRequested() {
 // Before this node took another's place it held nothing with anybody, and that was soon compared.
 void Healer::OnCompared(Peer peer) {
   returned_.erase(peer);
+  return_tracker_.OnCompared(peer);
   deps_.changes.missed_writes().ReleaseLag(peer);
   if (deps_.cluster.view()->has_to_fill()) filler_.OnCompared(peer);
   if (!requested_.has_value() || requested_->open.erase(peer) == 0) return;
@@ -245,6 +263,10 @@ void Healer::OnCompared(Peer peer) {
 // A silent peer may be busy, and is waited for; its link is closed if that takes too long.
 bool Healer::IsReachable(Peer peer) const {
   const auto view = deps_.cluster.view();
+  // A comparison would push records to it faster than it indexes them.
+  const bool can_wait =
+      !view->sync_state(kSelf).is_catching_up && !IsFilling(*view) && !requested_.has_value();
+  if (can_wait && view->sync_state(peer).is_backlogged) return false;
   return view->link_up(peer) && (!view->IsCutOff(peer) || IsFilling(*view));
 }
 

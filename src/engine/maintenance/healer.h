@@ -24,6 +24,7 @@
 #include "maintenance/catch_up.h"
 #include "maintenance/filler.h"
 #include "maintenance/range_stream.h"
+#include "maintenance/return_tracker.h"
 #include "maintenance/scrubber.h"
 #include "message/outbox.h"
 #include "repair/anti_entropy.h"
@@ -84,6 +85,9 @@ class Healer : private AntiEntropy::Host {
   }
   void OnCatchingUp(const Turn& turn) {
     if (loop_ == 0) catch_up_.OnCatchingUp(turn.now_ms);
+  }
+  void OnHeartbeat(Peer from, const SyncState& sync_state, const Turn& turn) {
+    if (loop_ == 0) return_tracker_.OnHeartbeat(from, sync_state, turn);
   }
   void OnTick(const Turn& turn);
 
@@ -149,6 +153,7 @@ class Healer : private AntiEntropy::Host {
   KeyHashes HashesOf(const Page& page) const;
   void Count(Walk& walk, const Page& page);
   void NoteReturns(const ClusterView& view, uint64_t now_ms);
+  bool TakeOnlySyncStates(const ClusterView& view);
   void CompareWithReturned(Peer peer);
   void Start(Walk walk);
   void GoOn(const Turn& turn);
@@ -160,6 +165,7 @@ class Healer : private AntiEntropy::Host {
   AntiEntropy anti_entropy_;
   Filler filler_;
   CatchUp catch_up_;
+  ReturnTracker return_tracker_;
   RangeStream stream_;
   Scrubber scrubber_;
   std::deque<Walk> walks_;  // the first one is under way
@@ -174,7 +180,9 @@ class Healer : private AntiEntropy::Host {
   std::set<Peer> passed_over_;     // by writers, when the view was this version
   uint64_t view_version_ = 0;
   uint64_t dealt_epoch_ = 0;
-  std::set<Peer> returned_;  // and not yet compared with
+  std::vector<Peer> primaries_;         // of that view, by vnode
+  std::vector<SyncState> sync_states_;  // and by member
+  std::set<Peer> returned_;             // and not yet compared with
 };
 
 }  // namespace kindred

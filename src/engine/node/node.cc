@@ -330,12 +330,14 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
             [&](Heartbeat& m) {
               if (loop_ == 0) shared_.contacts().OnHeartbeat(from, link, turn.now_ms);
               link_watcher_.OnHeartbeat(from, link, turn);
+              healer_.OnHeartbeat(from, m.sync_state, turn);
               members_.OnMessage(from, link, std::move(m), turn);
             },
             [&](DiskTrouble&) { shared_.cluster().OnDiskTrouble(from); },
             [&](ClusterVersion& m) { members_.OnClusterVersion(from, m); },
             [&](HeartbeatSeen& m) {
               link_watcher_.OnHeartbeatSeen(from, m, turn);
+              healer_.OnHeartbeat(from, m.sync_state, turn);
               members_.OnMessage(from, link, std::move(m), turn);
             },
             [&](MarkNews& m) { shared_.guard().OnNews(from, m, turn); },

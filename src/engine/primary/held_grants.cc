@@ -414,7 +414,8 @@ void HeldGrants::TakeOver(const Turn& turn) {
 
 // Looks at all vnodes only when one of them may be due: there are many, and ticks are frequent.
 void HeldGrants::OnTick(const Turn& turn) {
-  if (parts_.cluster.stands_down() || !turn.view->cuts().empty()) {
+  if (parts_.cluster.stands_down() || turn.view->sync_state(kSelf).yields ||
+      !turn.view->cuts().empty()) {
     hands_over_until_ms_ = turn.now_ms + kHandOverMs;
   }
   if (dealt_epoch_ != turn.view->dealt_epoch()) TakeOver(turn);

@@ -116,7 +116,31 @@ Peer ClusterView::LocalPrimaryOf(uint32_t vnode) const {
   const auto drawbacks = [&](Peer peer) {
     return std::tuple(!site.Counts(peer), !link_up(peer), !alive(peer), refuses_writes(peer));
   };
-  return *std::ranges::min_element(site, {}, drawbacks);
+  Peer best = site.first();
+  for (Peer peer : site) {
+    const auto order = drawbacks(peer) <=> drawbacks(best);
+    if (order < 0 || (order == 0 && YieldsTo(best, peer))) best = peer;
+  }
+  return best;
+}
+
+const SyncState& ClusterView::sync_state(Peer peer) const {
+  static constexpr SyncState kHealthy;
+  return peer < states_.size() ? states_[peer].sync_state : kHealthy;
+}
+
+// All nodes have to choose alike, and some do not hear the heartbeats of the end of a broken link.
+bool ClusterView::YieldsTo(Peer peer, Peer other) const {
+  return sync_state(peer).yields && peer_version_ >= kSyncStateVersion &&
+         sync_state(other).IsAheadOf(sync_state(peer)) && !IsEndOfCut(peer) && !IsEndOfCut(other);
+}
+
+Peer ClusterView::FirstChoiceOf(const PeerList& candidates) const {
+  Peer best = candidates.front();
+  for (Peer peer : candidates) {
+    if (YieldsTo(best, peer)) best = peer;
+  }
+  return best;
 }
 
 bool ClusterView::TakesWrites(Peer peer) const {
@@ -150,7 +174,9 @@ std::optional<Peer> ClusterView::FindPrimaryAroundCuts(const ReplicaSet& replica
     const bool has_way = alive(peer) || IsRelayed(peer);
     if (!replicas.Counts(peer) || !has_way || refuses_writes(peer)) continue;
     const size_t cuts = ReachesMajority(peer, replicas) ? CutsOf(peer) : SIZE_MAX;
-    if (best.has_value() && cuts >= fewest_cuts) continue;
+    const bool is_better =
+        !best.has_value() || cuts < fewest_cuts || (cuts == fewest_cuts && YieldsTo(*best, peer));
+    if (!is_better) continue;
     best = peer;
     fewest_cuts = cuts;
   }
@@ -184,8 +210,12 @@ Peer ClusterView::FindPrimary(uint32_t number, const ReplicaSet& replicas) const
   };
   // Most often it is a replica, and the rest of the preference list takes long to find.
   const auto holders = topology_->ReplicasOf(number);
-  const auto holder = std::ranges::find_if(holders, leads);
-  if (holder != holders.end()) return members_[*holder];
+  PeerList leaders;
+  for (uint16_t node : holders) {
+    if (leads(node) && (leaders.empty() || !refuses_writes(members_[node])))
+      leaders.push_back(members_[node]);
+  }
+  if (!leaders.empty()) return FirstChoiceOf(leaders);
   const std::vector<uint16_t> others = topology_->PreferenceList(number);
   const auto other = std::ranges::find_if(others, leads);
   if (other != others.end()) return members_[*other];

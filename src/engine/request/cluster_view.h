@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "message/message_version.h"
+#include "message/sync_state.h"
 #include "quorum/replica_set.h"
 #include "topology/topology.h"
 
@@ -29,6 +30,7 @@ class ClusterView {
     uint64_t round_trip_ms = 0;   // see membership/round_trip.h
     bool stands_aside = false;    // for its clock; then it is not alive
     bool has_disk_trouble = false;
+    SyncState sync_state = {};
   };
   // A broken link between two members that are both up (membership/broken_links.h).
   struct Cut {
@@ -67,6 +69,17 @@ class ClusterView {
   bool refuses_writes(Peer peer) const {
     return peer < states_.size() && states_[peer].refuses_writes;
   }
+
+  const SyncState& sync_state(Peer peer) const;
+  // It is back, and has not caught up yet.
+  bool IsCatchingUp(Peer peer) const {
+    return alive(peer) && sync_state(peer).is_catching_up && !sync_state(peer).is_isolated;
+  }
+  // Whether `peer` is catching up, and `other` is to be the primary in its place.
+  bool YieldsTo(Peer peer, Peer other) const;
+  // The first of these candidates for a primary, unless it yields to a later one.
+  // REQUIRES: there is one
+  Peer FirstChoiceOf(const PeerList& candidates) const;
 
   // A peer behind a broken link is not alive, even if it responds. Commands get to it by a relay.
   bool responds(Peer peer) const { return peer < responding_.size() && responding_[peer]; }
@@ -131,7 +144,8 @@ class ClusterView {
   const PeerList& VouchersOf(uint32_t vnode) const { return vnodes_[vnode].vouchers; }
   // The first live node of the preference list; whose disk refuses writes is passed over, as long
   // as a majority of the replicas can take them. While links are broken it is the replica with the
-  // fewest of these that reaches a majority, or else the first.
+  // fewest of these that reaches a majority, or else the first. Among equals, a replica that is
+  // catching up comes last.
   Peer PrimaryOf(uint32_t vnode) const { return vnodes_[vnode].primary; }
 
   // The members name several zones.

@@ -202,6 +202,17 @@ struct Rules {
   Rule flush_reads = true;     // a transaction does not read on both sides of a flush
   Rule drain_for_swap = true;  // commands end before any node swaps databases
 
+  // A node that returns (maintenance/return_tracker.h, tests/sim/return_test.cc).
+  Rule notice_isolation = true;  // it catches up after an isolation, as after a start
+  Rule repair_on_return = true;  // until it has made a repair pass,
+  Rule index_on_return = true;   // and has indexed what that brought
+  Rule yield_primaries = true;   // meanwhile it is the last choice as a primary,
+  Rule yield_to_earlier = true;  // if a member was ahead of it when it returned
+  Rule distrust_totals = true;   // it evicts and refuses nothing during the pass
+  Rule spare_writers = true;     // its indexer holds up no client,
+  Rule pace_by_index = true;     // but its own repair
+  Rule delay_moved = true;       // clients get time to connect to it again
+
   // Headers (tests/sim/headers_test.cc).
   Rule renew_headers = true;  // a header changes in the batch that changes its body
   Rule delete_bodies = true;  // and a body goes with its header

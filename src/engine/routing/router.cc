@@ -79,11 +79,12 @@ void Router::RelayForPeer(Job&& job, Peer to, const Turn& turn) {
 // Its view stays the last one in which it was a member, and that names the next replicas.
 Peer Router::PrimaryOf(uint32_t vnode, const ClusterView& view) const {
   if (!parts_.cluster.has_left()) return view.PrimaryOf(vnode);
+  PeerList candidates;
   for (uint16_t node : view.topology().NextReplicasOf(vnode)) {
     const Peer peer = view.PeerOfNode(node);
-    if (view.alive(peer) && !view.refuses_writes(peer)) return peer;
+    if (view.alive(peer) && !view.refuses_writes(peer)) candidates.push_back(peer);
   }
-  return view.PrimaryOf(vnode);
+  return candidates.empty() ? view.PrimaryOf(vnode) : view.FirstChoiceOf(candidates);
 }
 
 std::optional<Peer> Router::DirectPrimaryOf(const Request& request, uint32_t vnode,

@@ -37,11 +37,12 @@ bool MayTakeLong(const Commands& commands) {
 // other.
 Peer Router::NextPrimary(uint32_t vnode, Peer has_it, const Turn& turn) const {
   const ClusterView& view = *turn.view;
+  PeerList candidates;
   for (Peer peer : view.AliveOf(view.ReplicasOf(vnode))) {
     const bool may_run = view.link_up(peer) && !view.IsFilling(peer) && !view.refuses_writes(peer);
-    if (may_run && peer != has_it && !IsSilent(peer, turn)) return peer;
+    if (may_run && peer != has_it && !IsSilent(peer, turn)) candidates.push_back(peer);
   }
-  return has_it;
+  return candidates.empty() ? has_it : view.FirstChoiceOf(candidates);
 }
 
 // Such a node is passed over until it is heard from, or is suspected anyway.

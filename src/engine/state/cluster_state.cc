@@ -24,6 +24,11 @@ ClusterState::ClusterState(const Deps& deps, const Identity& identity)
       finalized_format_(identity.finalized_format),
       is_new_(identity.is_new && identity.topology.nodes().size() == 1),
       liveness_(deps.settings.loops, deps.settings.suspect_after_ms) {
+  if (identity.lived_before && topology_->nodes().size() > 1 &&
+      deps.settings.anti_entropy_ms != 0) {
+    sync_states_[kSelf] = {
+        .is_catching_up = true, .has_restarted = true, .is_repairing = true, .yields = true};
+  }
   RebuildViewLocked();  // no other thread knows of it yet
   deps_.stripes.SetAlone(view_->has_single_copies());
 }
@@ -72,6 +77,11 @@ void ClusterState::RebuildViewLocked() {
   // If nobody else is there it does what it can.
   states[kSelf] = {!aside_[kSelf] || !others, true, refuse_writes_.contains(kSelf)};
   states[kSelf].has_disk_trouble = disk_trouble_.contains(kSelf);
+  PresumeLostBehindLocked();
+  for (const auto& [peer, sync_state] : sync_states_) {
+    states[peer].sync_state = sync_state;
+    if (Sabotaged(deps_.settings.rules.yield_primaries)) states[peer].sync_state.yields = false;
+  }
   const uint64_t version = view_version_.load(std::memory_order_relaxed) + 1;
   displaces_.store(topology_->colocation_change().has_value(), std::memory_order_release);
   view_ = std::make_shared<const ClusterView>(
@@ -80,6 +90,20 @@ void ClusterState::RebuildViewLocked() {
       is_replaced());
   deps_.generations.OnView(view_);
   view_version_.store(version, std::memory_order_release);
+}
+
+// A member that comes back is alive a moment before its first heartbeat arrives.
+void ClusterState::PresumeLostBehindLocked() {
+  if (view_ == nullptr || deps_.settings.anti_entropy_ms == 0) return;
+  for (Peer peer : view_->members()) {
+    if (peer == kSelf || !view_->responds(peer) || liveness_.alive(peer)) continue;
+    sync_states_[peer].is_catching_up = sync_states_[peer].yields = true;
+  }
+}
+
+void ClusterState::SetSyncState(Peer peer, const SyncState& sync_state) {
+  std::lock_guard lock(mutex_);
+  if (std::exchange(sync_states_[peer], sync_state) != sync_state) RebuildViewLocked();
 }
 
 void ClusterState::OnLinkUp(Peer peer, uint32_t lane, uint64_t now_ms) {

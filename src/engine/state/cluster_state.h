@@ -132,11 +132,14 @@ class ClusterState {
   // Either of these at a peer, as that tells.
   void OnRefusesWrites(Peer peer, bool refuses);
   void OnDiskTrouble(Peer peer);
+  // Of this node, or as a peer tells.
+  void SetSyncState(Peer peer, const SyncState& sync_state);
 
  private:
   Peer PeerOfLocked(std::string_view node_id);
   void RebuildViewLocked();
   void FollowClocksLocked();
+  void PresumeLostBehindLocked();
   bool NoteRefusesWritesLocked(Peer peer, bool refuses);  // whether that is new
   bool IsPausedLocked() const { return paused_ || deps_.time.is_meeting(); }
   Topology WithOwnAddress(const Topology& topology) const;
@@ -170,6 +173,7 @@ class ClusterState {
   std::vector<bool> aside_;  // by Peer: for its clock, when the view was made
   std::set<Peer> refuse_writes_;
   std::set<Peer> disk_trouble_;  // those of them that do so for their disks
+  std::map<Peer, SyncState> sync_states_;
   bool paused_ = false;
 };
 

@@ -49,6 +49,7 @@ void ClusterClient::Follow(const ClusterView& view) {
   view_version_ = view.version();
   const uint64_t last = history_->maps.empty() ? 0 : current().number;
   history_ = maps_.Update(view);
+  HoldDelayedMap();
   if (history_->maps.empty() || current().number == last) return;
   for (const auto& map : history_->maps) {
     if (map->number > last && map->has_majority) held_.push_back(map);
@@ -61,6 +62,15 @@ void ClusterClient::Follow(const ClusterView& view) {
   redirected_ms_.clear();
   stale_keys_ = 0;
   is_stale_ = false;
+}
+
+void ClusterClient::HoldDelayedMap() {
+  const auto& delayed = history_->delayed;
+  if (delayed == nullptr || !reads_delayed_map()) return;
+  if (std::ranges::any_of(held_, [&](const auto& map) { return map->nodes == delayed->nodes; }))
+    return;
+  held_.push_back(delayed);
+  if (held_.size() > SlotMaps::kMapsMax) held_.erase(held_.begin() + 1);
 }
 
 // --- handshakes
@@ -88,6 +98,7 @@ void ClusterClient::OnCommandTable(uint64_t now_ms) {
 
 void ClusterClient::OnLibraryName(std::string_view name) {
   library_ = absl::AsciiStrToLower(std::string(name));
+  HoldDelayedMap();
 }
 
 // --- redirections
@@ -111,6 +122,7 @@ std::optional<uint16_t> ClusterClient::Route(const ClusterView& view, const Keye
   if (view.has_left()) {
     if (!MayRouteByMap()) return {};
   } else {
+    if (view.sync_state(view.PrimaryOf(vnode)).awaits_clients) return {};
     if ((!is_new && !is_stale_) || !HasOldMap(vnode)) return {};
     is_stale_ = true;
     if (library_.empty() && !is_main_ && ++stale_keys_ <= kStaleKeysServed) return {};

@@ -12,6 +12,10 @@
 // is answered with MOVED. Every other command is served. A node that has left the cluster is about
 // to close the connection, so it redirects without counting the keys.
 //
+// Returns. A client that has lost a node connects to it again with a backoff, and some queue their
+// commands meanwhile. So MOVED does not name a node that has just returned
+// (SyncState::awaits_clients). Lettuce also reads the map by itself, so it gets the delayed one.
+//
 // Scans. SCAN and KEYS cannot be redirected, and a client sends them only to the masters that it
 // knows. So on a connection that was open before the map changed they also cover the slots of
 // masters that its client may not know. Where that is uncertain a key is listed twice rather than
@@ -45,6 +49,8 @@ class ClusterClient {
   void OnLibraryName(std::string_view name);
   void set_readonly(bool readonly) { readonly_ = readonly; }
 
+  bool reads_delayed_map() const { return library_.starts_with("lettuce"); }
+
   // A command whose first key is in `slot`.
   struct Keyed {
     uint16_t slot = 0;
@@ -66,6 +72,7 @@ class ClusterClient {
 
  private:
   void Follow(const ClusterView& view);
+  void HoldDelayedMap();
   const SlotMap& current() const { return *history_->maps.back(); }
   bool HasOldMap(uint32_t vnode) const;
   bool MayRouteByMap() const;

@@ -25,14 +25,20 @@ std::vector<uint16_t> RolesOf(const ClusterView& view, uint32_t vnode) {
   const std::span<const uint16_t> replicas =
       view.has_left() ? view.topology().NextReplicasOf(vnode) : view.topology().ReplicasOf(vnode);
   std::vector<uint16_t> nodes(replicas.begin(), replicas.end());
-  auto live = std::find_if(nodes.begin(), nodes.end(),
-                           [&view](uint16_t node) { return Alive(view, node); });
-  if (live != nodes.end()) std::rotate(nodes.begin(), live, live + 1);
+  const auto master = std::ranges::min_element(nodes, {}, [&](uint16_t node) {
+    const bool is_primary = !view.has_left() && view.PeerOfNode(node) == view.PrimaryOf(vnode);
+    return !Alive(view, node) ? 2 : is_primary ? 0 : 1;
+  });
+  if (master != nodes.end()) std::rotate(nodes.begin(), master, master + 1);
   return nodes;
 }
 
 std::vector<uint16_t> OnlyMasterOf(const ClusterView& view, uint32_t vnode) {
   return {MasterOf(view, vnode)};
+}
+
+std::vector<uint16_t> OnlyDelayedMasterOf(const ClusterView& view, uint32_t vnode) {
+  return {DelayedMasterOf(view, vnode)};
 }
 
 using NodesOfVnode = std::vector<uint16_t> (*)(const ClusterView& view, uint32_t vnode);
@@ -111,9 +117,9 @@ void WriteShardsWith(NodesOfVnode nodes_of, const ClusterView& view, ReplyWriter
 }
 
 // Of each node the slots that it is the master of, as CLUSTER NODES writes them.
-std::vector<std::string> SlotsOfMasters(const ClusterView& view) {
+std::vector<std::string> SlotsOfMasters(NodesOfVnode nodes_of, const ClusterView& view) {
   std::vector<std::string> slots(view.topology().nodes().size());
-  for (const auto& [first, last, nodes] : RangesWith(OnlyMasterOf, view)) {
+  for (const auto& [first, last, nodes] : RangesWith(nodes_of, view)) {
     slots[nodes[0]] +=
         first == last ? fmt::format(" {}", first) : fmt::format(" {}-{}", first, last);
   }
@@ -123,6 +129,16 @@ std::vector<std::string> SlotsOfMasters(const ClusterView& view) {
 }  // namespace
 
 uint16_t MasterOf(const ClusterView& view, uint32_t vnode) { return RolesOf(view, vnode).front(); }
+
+uint16_t DelayedMasterOf(const ClusterView& view, uint32_t vnode) {
+  const std::vector<uint16_t> nodes = RolesOf(view, vnode);
+  for (uint16_t node : nodes) {
+    const Peer peer = view.PeerOfNode(node);
+    const bool serves = node == nodes.front() || (view.alive(peer) && !view.refuses_writes(peer));
+    if (serves && !view.sync_state(peer).awaits_clients) return node;
+  }
+  return nodes.front();
+}
 
 void WriteClusterSlots(const ClusterView& view, bool tls, ReplyWriter& reply,
                        bool repeats_masters) {
@@ -146,9 +162,10 @@ void WritePlacement(const ClusterView& view, ReplyWriter& reply) {
   WriteShardsWith(RolesOf, view, reply);
 }
 
-std::string ClusterNodesText(const ClusterView& view, bool tls, uint64_t now_ms) {
+std::string ClusterNodesText(const ClusterView& view, bool tls, uint64_t now_ms, bool is_delayed) {
   const std::vector<NodeInfo>& nodes = view.topology().nodes();
-  const std::vector<std::string> slots = SlotsOfMasters(view);
+  const std::vector<std::string> slots =
+      SlotsOfMasters(is_delayed ? OnlyDelayedMasterOf : OnlyMasterOf, view);
   std::string text;
   for (size_t i = 0; i < nodes.size(); ++i) {
     bool myself = view.members()[i] == kSelf;

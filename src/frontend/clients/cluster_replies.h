@@ -21,15 +21,19 @@
 
 namespace kindred {
 
-// The published master, as an index into topology().nodes(): the first live replica, if any lives.
+// The published master, as an index into topology().nodes(): the primary, or else the first live
+// replica, if any lives.
 uint16_t MasterOf(const ClusterView& view, uint32_t vnode);
+// The same in the *delayed* map, where another replica stands for a master that has just returned.
+uint16_t DelayedMasterOf(const ClusterView& view, uint32_t vnode);
 
 // A view without nodes, of a node that is not a member of anything, gives empty replies. `tls`: for
 // a client that speaks TLS; shards have both ports. `repeats_masters`: each as its own replica.
 void WriteClusterSlots(const ClusterView& view, bool tls, ReplyWriter& reply,
                        bool repeats_masters = false);
 void WriteClusterShards(const ClusterView& view, ReplyWriter& reply);
-std::string ClusterNodesText(const ClusterView& view, bool tls, uint64_t now_ms);
+std::string ClusterNodesText(const ClusterView& view, bool tls, uint64_t now_ms,
+                             bool is_delayed = false);
 // Our own links to the members that can be reached.
 void WriteClusterLinks(const ClusterView& view, const std::vector<ClusterState::PeerLink>& links,
                        ReplyWriter& reply);

@@ -24,7 +24,8 @@ SlotMap::Address SlotMap::AddressOf(const NodeInfo& node) {
   return Hash64(node.host, uint64_t{node.cluster_port} << 16 | node.tls_cluster_port);
 }
 
-SlotMap::SlotMap(const ClusterView& view, uint64_t its_number) : number(its_number) {
+SlotMap::SlotMap(const ClusterView& view, uint64_t its_number, bool is_delayed)
+    : number(its_number) {
   std::vector<Address> addresses;
   size_t alive = 0;
   for (const NodeInfo& node : view.topology().nodes()) {
@@ -35,7 +36,7 @@ SlotMap::SlotMap(const ClusterView& view, uint64_t its_number) : number(its_numb
   }
   has_majority = 2 * alive > addresses.size();
   for (uint32_t vnode = 0; vnode < view.topology().vnode_count(); ++vnode) {
-    nodes.push_back(addresses[MasterOf(view, vnode)]);
+    nodes.push_back(addresses[is_delayed ? DelayedMasterOf(view, vnode) : MasterOf(view, vnode)]);
     if (IsOwn(vnode)) ++own_vnodes;
   }
   masters = nodes;
@@ -51,6 +52,9 @@ std::shared_ptr<const SlotMaps::History> SlotMaps::Update(const ClusterView& vie
   History next{view.version(), view.epoch()};
   if (!view.topology().nodes().empty()) {
     if (history_ != nullptr) next.maps = history_->maps;
+    const auto awaits_clients = [&](Peer peer) { return view.sync_state(peer).awaits_clients; };
+    if (std::ranges::any_of(view.members(), awaits_clients))
+      next.delayed = std::make_shared<const SlotMap>(view, ++last_number_, /*is_delayed=*/true);
     auto map = std::make_shared<const SlotMap>(view, ++last_number_);
     if (history_ != nullptr && !next.maps.empty()) {
       const bool takes_over =

@@ -26,7 +26,7 @@ struct SlotMap {
   static Address AddressOf(const NodeInfo& node);
 
   // REQUIRES: the view has nodes
-  SlotMap(const ClusterView& view, uint64_t its_number);
+  SlotMap(const ClusterView& view, uint64_t its_number, bool is_delayed = false);
 
   bool IsOwn(uint32_t vnode) const { return nodes[vnode] == self; }
   bool HasMaster(Address node) const;
@@ -52,6 +52,8 @@ class SlotMaps {
     // The current map is the last. All differ, and have the same number of vnodes. Empty while the
     // node is no member of a cluster.
     std::vector<std::shared_ptr<const SlotMap>> maps = {};
+    // See DelayedMasterOf. Null if no member awaits its clients.
+    std::shared_ptr<const SlotMap> delayed = nullptr;
   };
   // Adds the view's map, unless a later view has been seen.
   std::shared_ptr<const History> Update(const ClusterView& view);

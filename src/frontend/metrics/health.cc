@@ -60,6 +60,7 @@ std::vector<std::string> WhyNotReady(const HealthFacts& facts) {
               [&](Peer peer) { return view.alive(peer) && view.refuses_writes(peer); });
   add_members("being filled after a lost disk",
               [&](Peer peer) { return view.IsFilling(peer) && !view.IsVacant(peer); });
+  add_members("catching up", [&](Peer peer) { return view.IsCatchingUp(peer); });
   if (!view.cuts().empty()) reasons.emplace_back("a link between two nodes is broken");
   if (view.topology().is_moving()) reasons.emplace_back("data is moving between nodes");
   if (facts.returned_peers > 0) {

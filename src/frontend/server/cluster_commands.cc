@@ -29,7 +29,8 @@ void Shards(Session& session, Args, ReplyWriter& reply, uint64_t) {
 }
 
 void Nodes(Session& session, Args, ReplyWriter& reply, uint64_t now_ms) {
-  reply.Verbatim(ClusterNodesText(session.node().view(), session.client().tls, now_ms));
+  reply.Verbatim(ClusterNodesText(session.node().view(), session.client().tls, now_ms,
+                                  session.cluster_client()->reads_delayed_map()));
 }
 
 void ClusterInfo(Session& session, Args, ReplyWriter& reply, uint64_t) {

@@ -380,6 +380,7 @@ void KindredSection(const InfoFacts& facts, Lines lines) {
   lines("filling_sec", facts.filling_s)("filling_keys", facts.filling_keys)(
       "filling_keys_total", facts.filling_keys_total);
   lines("filling_bytes", facts.filling_bytes)("filled_bytes", facts.filled_bytes);
+  lines("catching_up", facts.is_catching_up ? 1 : 0)("nodes_catching_up", facts.nodes_catching_up);
   lines("catch_up_sec", facts.catch_up_s)("catch_up_vnodes", facts.catch_up_vnodes);
   lines("catch_up_bytes", facts.catch_up_bytes);
   lines("scrubbed_bytes", facts.scrubbed_bytes)("wrong_digests", facts.wrong_digests);

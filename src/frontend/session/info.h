@@ -83,6 +83,8 @@ struct InfoFacts {
   uint64_t epoch = 0;
   uint64_t nodes = 0;
   uint64_t nodes_alive = 0;
+  uint64_t nodes_catching_up = 0;
+  bool is_catching_up = false;
   uint64_t cluster_peer_version = 0;
   bool is_finalized = true;
   uint64_t slots_to_migrate = 0;

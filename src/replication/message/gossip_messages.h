@@ -11,6 +11,7 @@
 
 #include "message/message.h"
 #include "message/record_messages.h"
+#include "message/sync_state.h"
 
 namespace kindred {
 
@@ -42,6 +43,7 @@ struct BasicHeartbeat {
   Clocks clocks = {};
   bool refuses_writes = false;  // the disk of who tells it
   uint64_t parts_from_ms = 0;   // it keeps no part of an earlier transaction (state/decisions.h)
+  SyncState sync_state = {};    // extension of version 31, on the links of loop 0
 };
 using Heartbeat = BasicHeartbeat<false>;
 using HeartbeatSeen = BasicHeartbeat<true>;

@@ -526,6 +526,20 @@ void Fields(auto& io, IsHeartbeat auto& heartbeat) {
   io.Id(heartbeat.parts_from_ms);
 }
 
+void Fields(auto& io, Is<SyncState> auto& sync_state) {
+  io.Flag("catching-up", sync_state.is_catching_up);
+  io.Flag("restarted", sync_state.has_restarted);
+  io.Flag("isolated", sync_state.is_isolated);
+  io.Flag("repairing", sync_state.is_repairing);
+  io.Flag("yields", sync_state.yields);
+  io.Flag("backlogged", sync_state.is_backlogged);
+  io.Flag("awaits-clients", sync_state.awaits_clients);
+}
+
+inline bool HasExtension(const Heartbeat& heartbeat) { return heartbeat.sync_state != SyncState(); }
+inline bool HasExtension(const HeartbeatSeen& seen) { return seen.sync_state != SyncState(); }
+void Extension(auto& io, IsHeartbeat auto& heartbeat) { io.Group("", heartbeat.sync_state); }
+
 void Fields(auto& io, Is<NodeVersion> auto& version) {
   io.Word("node", version.node);
   io.Time("since", version.generation);

@@ -31,7 +31,8 @@ void Pacer::NoteWaits(uint64_t count, uint64_t sum_ms, uint64_t now_ms) {
     clients_ms_ = now_ms;
     next = NextPercent(static_cast<double>(sum_ms_) / static_cast<double>(count_), now_ms);
   }
-  percent_.store(std::clamp(next, kFloor, kFull), std::memory_order_relaxed);
+  percent_.store(std::clamp(next, floor_.load(std::memory_order_relaxed), kFull),
+                 std::memory_order_relaxed);
   count_ = sum_ms_ = 0;
 }
 

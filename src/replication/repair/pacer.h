@@ -22,6 +22,7 @@ class Pacer {
   // In percent.
   static constexpr uint32_t kFull = 100;
   static constexpr uint32_t kMildFloor = 30;
+  static constexpr uint32_t kCatchUpFloor = 15;  // while a member is catching up
   static constexpr uint32_t kFloor = 4;
   static constexpr uint64_t kWindowMs = 100;  // after each the pace is set
 
@@ -32,6 +33,8 @@ class Pacer {
   void set_rate_bytes(uint64_t bytes) { rate_bytes_.store(bytes, std::memory_order_relaxed); }
   uint64_t rate_bytes() const { return rate_bytes_.load(std::memory_order_relaxed); }
 
+  // It holds from the next window on.
+  void set_floor(uint32_t percent) { floor_.store(percent, std::memory_order_relaxed); }
   uint32_t percent() const { return percent_.load(std::memory_order_relaxed); }
   // A step of a background job has been done here. Returns the pace for the next one.
   uint32_t NoteActivity() {
@@ -52,6 +55,7 @@ class Pacer {
 
   std::atomic<uint64_t> rate_bytes_{1};
   std::atomic<uint32_t> percent_{kFull};
+  std::atomic<uint32_t> floor_{kFloor};
   std::atomic<bool> has_worked_{false};  // in this window
   std::mutex mutex_;                     // guards the rest
   uint64_t window_end_ms_ = 0;

@@ -34,6 +34,9 @@ struct IndexBacklog {
   std::atomic<bool> holds_writers = false;
   std::atomic<bool> holds_background = false;
   std::atomic<bool> holds_filling = false;
+  // While the node catches up: on the end of that, and on the repairs that its peers push.
+  std::atomic<bool> holds_return = true;
+  std::atomic<bool> holds_pushes = false;
 };
 
 // The key prefixes of all indexes. A plain value.

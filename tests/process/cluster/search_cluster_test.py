@@ -25,7 +25,7 @@ def test_every_acknowledged_write_is_found_through_kills(directory):
         cluster[2].kill()
         clients.work(150)
         cluster[2].start().wait_ready()
-        cluster.wait_ready()
+        cluster.wait_ready(caught_up=False)
         clients.work(100)
     total = clients.documents + 2000
     write_all(cluster[2], [document(i) for i in range(clients.documents, total)])
@@ -43,7 +43,7 @@ def test_a_node_that_joins_or_is_refilled_has_the_index(directory):
     seed = ("--join", f"127.0.0.1:{cluster[0].peer_port}")
     with WriteAndSearch(cluster[0], cluster[1], 2000) as clients:
         cluster.servers.append(Server(f"{directory}/fourth", free_port(), *seed).start().wait_ready())
-        cluster.wait_ready()
+        cluster.wait_ready(caught_up=False)
         clients.work(50)
         lost = info(cluster[2], "kindred")["node_id"]
         cluster[2].kill()

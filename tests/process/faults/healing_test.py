@@ -25,7 +25,7 @@ def test_a_node_that_was_away_gets_what_was_written_meanwhile(directory):
         assert client.pipeline([("del", key) for key in keys[:100]]) == [1] * 100
     wanted = [None] * 100 + [key.encode() for key in keys[100:]]
     away.start()
-    cluster.wait_ready()
+    cluster.wait_ready(caught_up=False)
     begun = time.monotonic()
     wait_until(lambda: own_copies(away, keys) == wanted, 60.0, "its own copies are as the others'")
     print(f"    {MISSED} missed writes were there {time.monotonic() - begun:.1f} s after its return")

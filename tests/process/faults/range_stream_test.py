@@ -109,7 +109,7 @@ def test_a_node_that_has_missed_much_streams_it(directory):
     fill_strings(cluster[0], count)
     write_all(cluster[0], [("del", f"key:{n}") for n in range(0, count, 100)])
     cluster[2].start("--move-rate-bytes", "1mb")
-    cluster.wait_ready()
+    cluster.wait_ready(caught_up=False)
     wait_until(lambda: re.search(r"it has missed.\n\[#+\.+\] \d+ %, .*iB/s, about \d+ s left",
                                  run_binary("status", address(cluster[0]))[1]), 20.0,
                "status shows the rate")

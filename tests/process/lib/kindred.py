@@ -296,7 +296,7 @@ class Cluster:
             server.start()
         return self.wait_ready()
 
-    def wait_ready(self, seconds=30.0, alive=None):
+    def wait_ready(self, seconds=30.0, alive=None, caught_up=True):
         """Every running node sees `alive` nodes (all of them, if not told), and all data is there."""
         wanted = len(self) if alive is None else alive
         for server in self:
@@ -305,6 +305,8 @@ class Cluster:
                            f"port {server.port} sees {wanted} nodes")
                 wait_until(lambda s=server: alive is not None or not moves(s), seconds,
                            f"port {server.port} has what it is to hold")
+                wait_until(lambda s=server: not caught_up or not nodes_catching_up(s), seconds,
+                           f"port {server.port} sees no node that is catching up")
         return self
 
     def stop(self):
@@ -325,6 +327,10 @@ def nodes_alive(server):
         return int(info(server, "kindred")["nodes_alive"])
     except (OSError, ReplyError, KeyError):
         return 0
+
+
+def nodes_catching_up(server):
+    return int(info(server, "kindred").get("nodes_catching_up", 0))
 
 
 def moves(server):

@@ -38,10 +38,13 @@ class View {
   void Silence(size_t node) { states_[PeerOf(node)] = {false, true}; }
   void Unlink(size_t node) { states_[PeerOf(node)] = {true, false}; }
   void FillDisk(size_t node) { states_[PeerOf(node)].refuses_writes = true; }
+  void Return(size_t node) {
+    states_[PeerOf(node)].sync_state = {.is_catching_up = true, .yields = true};
+  }
 
-  ClusterView Make() const {
+  ClusterView Make(uint8_t peer_version = kMessageVersion) const {
     const auto peer_of = [this](const NodeInfo& node) { return PeerOf(node.id[0] - 'a'); };
-    return ClusterView(topology_, peer_of, states_);
+    return ClusterView(topology_, peer_of, states_, 0, false, peer_version);
   }
   const Topology& topology() const { return *topology_; }
 
@@ -50,6 +53,18 @@ class View {
   std::shared_ptr<const Topology> topology_;
   std::vector<ClusterView::PeerState> states_;
 };
+
+TEST(ClusterView, AReplicaThatIsCatchingUpIsTheLastChoiceAmongWritableOnes) {
+  View cluster(5, 0);
+  const auto nodes = cluster.topology().ReplicasOf(0);
+  cluster.Return(nodes[0]);
+  EXPECT_EQ(cluster.Make().PrimaryOf(0), cluster.PeerOf(nodes[1]));
+  EXPECT_EQ(cluster.Make(kSyncStateVersion - 1).PrimaryOf(0), cluster.PeerOf(nodes[0]));
+  cluster.Return(nodes[1]);
+  EXPECT_EQ(cluster.Make().PrimaryOf(0), cluster.PeerOf(nodes[2]));
+  cluster.FillDisk(nodes[2]);
+  EXPECT_EQ(cluster.Make().PrimaryOf(0), cluster.PeerOf(nodes[0]));
+}
 
 TEST(ClusterView, EachNodeAsksTheReplicaThatComesNextAfterIt) {
   constexpr size_t kNodes = 5;

@@ -41,6 +41,9 @@ TEST_F(PacerTest, HowFarItFallsDependsOnTheHarm) {
   EXPECT_EQ(pacer_.percent(), Pacer::kMildFloor);
   Pass(5000, 50, true);
   EXPECT_EQ(pacer_.percent(), Pacer::kFloor);
+  pacer_.set_floor(Pacer::kCatchUpFloor);
+  Pass(500, 50, true);
+  EXPECT_EQ(pacer_.percent(), Pacer::kCatchUpFloor);
 }
 
 TEST_F(PacerTest, OneStallDoesNotMakeHarmUsual) {
