@@ -219,7 +219,7 @@ std::optional<uint64_t> Reclaimer::BeforeStep(bool waits) {
     Measure();
     if (!database_.has_snapshots()) {
       pressure_ = policy_.Pressure(debt_bytes_);
-      database_.pace().set_urgency(policy_.Urgency(debt_bytes_));
+      database_.pace().set_urgency(policy_.Urgency(debt_bytes_), waits);
       return policy_.scratch_bytes;
     }
     DropDebt();

@@ -23,9 +23,10 @@ constexpr int kWaitMsMax = 10;
 // One flush or compaction, on the thread that runs it.
 class PacedJob : public rocksdb::CompactionFilter {
  public:
-  PacedJob(BackgroundPace& pace, bool is_flush)
+  PacedJob(BackgroundPace& pace, const Context& context)
       : pace_(pace),
-        is_flush_(is_flush),
+        is_flush_(context.reason == rocksdb::TableFileCreationReason::kFlush),
+        reclaims_(context.is_manual_compaction),
         begun_(std::chrono::steady_clock::now()),
         asked_(begun_) {}
 
@@ -53,7 +54,8 @@ class PacedJob : public rocksdb::CompactionFilter {
   void Step() const {
     if (++keys_ % kKeysBetweenLooks != 0) return;
     const auto now = std::chrono::steady_clock::now();
-    if (now < begun_ + BackgroundPace::kWork) return;
+    const bool is_urgent = reclaims_ || pace_.is_awaited_;
+    if (now - begun_ < BackgroundPace::WorkAt(is_urgent ? pace_.urgency_.load() : 0)) return;
     if (now >= asked_ + kAskEvery) {
       behind_ = pace_.IsBehind();
       asked_ = now;
@@ -81,6 +83,7 @@ class PacedJob : public rocksdb::CompactionFilter {
 
   BackgroundPace& pace_;
   const bool is_flush_;
+  const bool reclaims_;
   mutable uint64_t unpaid_bytes_ = 0;
   mutable uint64_t committed_ = pace_.committed_;
   BlobRelocation* const relocation_ = BlobRelocation::Current();
@@ -98,8 +101,7 @@ bool BackgroundPace::ShouldFilterTableFileCreation(rocksdb::TableFileCreationRea
 
 std::unique_ptr<rocksdb::CompactionFilter> BackgroundPace::CreateCompactionFilter(
     const rocksdb::CompactionFilter::Context& context) {
-  return std::make_unique<PacedJob>(*this,
-                                    context.reason == rocksdb::TableFileCreationReason::kFlush);
+  return std::make_unique<PacedJob>(*this, context);
 }
 
 bool BackgroundPace::IsBehind() const {
@@ -122,11 +124,15 @@ double BackgroundPace::BytesPerCommitted(bool relocates) const {
   return relocates ? 2 / (1 - urgency) : 2;
 }
 
+std::chrono::duration<double> BackgroundPace::WorkAt(double urgency) {
+  const double share = 1.0 * kWork / (kWork + kRest) + urgency / 2;
+  return kRest * share / (1 - share);
+}
+
 void BackgroundPace::Rest() {
-  const double urgency = urgency_;
-  if (db_.load(std::memory_order_acquire) == nullptr || is_throttled_ || urgency >= 1) return;
+  if (db_.load(std::memory_order_acquire) == nullptr || is_throttled_ || urgency_ >= 1) return;
   rests_.fetch_add(1, std::memory_order_relaxed);
-  std::this_thread::sleep_for(kRest * (1 - urgency));
+  std::this_thread::sleep_for(kRest);
 }
 
 }  // namespace kindred

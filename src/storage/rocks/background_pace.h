@@ -10,7 +10,7 @@
 // Three nodes on two cores, 12,000 SET/s, a flush in the middle: the p99 is 7 to 9 ms, and 41 to 44
 // without rests. Other ways do less: a lower priority (18 to 68 ms), RocksDB's rate limiter with
 // smaller memtables (7 to 65 ms). The kernel's SCHED_IDLE does as much, but whatever else runs on
-// the machine could then starve a flush (2026-11-23).
+// the machine could then starve a flush.
 //
 // Large values cost the disk more than the cores, and a burst of them holds up the log's syncs. So
 // while clients write, a job writes large values only a few times as fast as they do.
@@ -48,8 +48,15 @@ class BackgroundPace : public rocksdb::CompactionFilterFactory {
   // nullptr, so that what is left is soon done.
   void Watch(rocksdb::DB* db) { db_.store(db, std::memory_order_release); }
 
-  // From 0 to 1: by how much rests are shortened, as dead bytes pile up.
-  void set_urgency(double urgency) { urgency_ = urgency; }
+  // From 0 to 1, as dead bytes pile up. It speeds up the reclaimer's compactions, and RocksDB's own
+  // while the reclaimer `waits` for one. At 1 nothing rests.
+  void set_urgency(double urgency, bool waits = false) {
+    urgency_ = urgency;
+    is_awaited_ = waits;
+  }
+  // Between two rests. The share of a core grows evenly with the urgency, so that it settles at
+  // what is needed. Shorter rests would do little at first and then all at once.
+  static std::chrono::duration<double> WorkAt(double urgency);
   // While writers are slowed down there are no rests.
   void set_throttled(bool is_throttled) { is_throttled_ = is_throttled; }
   void Rest();
@@ -76,6 +83,7 @@ class BackgroundPace : public rocksdb::CompactionFilterFactory {
   std::atomic<uint64_t> pending_bytes_max_;
   std::atomic<rocksdb::DB*> db_{nullptr};
   std::atomic<double> urgency_{0};
+  std::atomic<bool> is_awaited_{false};
   std::atomic<bool> is_throttled_{false};
   std::atomic<uint64_t> rests_{0};
   std::atomic<uint64_t> committed_{0};

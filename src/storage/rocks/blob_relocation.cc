@@ -4,6 +4,7 @@
 #include <rocksdb/utilities/debug.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -23,7 +24,9 @@ constexpr uint8_t kPlainBlobIndex = 1;
 constexpr uint64_t kBlobHeaderBytes = 32;
 
 constexpr size_t kVersionsAtOnce = 256;
-constexpr uint64_t kReadAheadBytes = 512u << 10;  // more would hold up the syncs of the log
+// A blob file is in the order of its keys. The blobs that begin in one such window are one read.
+constexpr uint64_t kReadWindowBytes = 256u << 10;
+constexpr uint64_t kReadAheadBytes = 128u << 10;  // more would hold up the syncs of the log
 
 thread_local BlobRelocation* current_relocation = nullptr;
 
@@ -76,16 +79,22 @@ void BlobRelocation::Add(const std::string& key, std::string_view blob_index) {
   const auto file = files_.find(in.Varint());
   const uint64_t offset = in.Varint(), size = in.Varint(), head = kBlobHeaderBytes + key.size();
   if (!in.ok() || file == files_.end() || !keys_.emplace(key, bytes_).second) return;
+  const uint64_t begin = offset - head;
+  const auto [last, is_first] = last_extent_.try_emplace(file->first);
+  if (is_first || extents_[last->second].begin / kReadWindowBytes != begin / kReadWindowBytes) {
+    last->second = extents_.size();
+    extents_.push_back({&file->second, begin, begin, bytes_});
+  }
+  Extent& extent = extents_[last->second];
+  extent.end = std::max(extent.end, offset + size);
   bytes_ += head + size;
-  blobs_.push_back({&file->second, offset - head, head + size});
 }
 
 void BlobRelocation::ReadAhead(std::string_view key) {
   const uint64_t until = keys_.at(AsKey(key)) + kReadAheadBytes;
-  for (; requested_ < blobs_.size() && requested_bytes_ < until; ++requested_) {
-    const Blob& blob = blobs_[requested_];
-    StartReading(*blob.path, blob.offset, blob.bytes);
-    requested_bytes_ += blob.bytes;
+  for (; requested_ < extents_.size() && extents_[requested_].listed_before < until; ++requested_) {
+    const Extent& extent = extents_[requested_];
+    StartReading(*extent.path, extent.begin, extent.end - extent.begin);
   }
 }
 

@@ -44,15 +44,18 @@ class BlobRelocation {
   void ReadAhead(std::string_view key);
   bool empty() const { return keys_.empty(); }
   uint64_t bytes() const { return bytes_; }
+  size_t reads() const { return extents_.size(); }
   const std::string& from() const { return from_; }
   // The first key that it has not looked at.
   const std::string& next() const { return next_; }
 
  private:
-  struct Blob {
+  // Neighbouring blobs of one file, and the garbage between them.
+  struct Extent {
     const std::string* path;
-    uint64_t offset;
-    uint64_t bytes;
+    uint64_t begin;
+    uint64_t end;
+    uint64_t listed_before;  // bytes of blobs
   };
 
   static absl::string_view AsKey(std::string_view key) { return {key.data(), key.size()}; }
@@ -63,9 +66,9 @@ class BlobRelocation {
   std::string next_;
   absl::flat_hash_map<std::string, uint64_t> keys_;  // with the bytes that are listed before each
   uint64_t bytes_ = 0;
-  std::vector<Blob> blobs_;  // in the order of their keys
-  size_t requested_ = 0;     // of those
-  uint64_t requested_bytes_ = 0;
+  std::vector<Extent> extents_;                        // in the order of their first keys
+  absl::flat_hash_map<uint64_t, size_t> last_extent_;  // by file number
+  size_t requested_ = 0;                               // of the extents
 };
 
 }  // namespace kindred

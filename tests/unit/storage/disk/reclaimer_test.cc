@@ -31,7 +31,7 @@ std::filesystem::path QuickestFolder() {
   return std::filesystem::temp_directory_path();
 }
 
-class ReclaimerTest : public testing::Test {
+class ReclaimerTest : public testing::TestWithParam<Column> {
  protected:
   using Outcome = Reclaimer::Outcome;
   static constexpr uint64_t kMemtable = 256u << 10;
@@ -49,6 +49,9 @@ class ReclaimerTest : public testing::Test {
     settings_.disk_reserve_bytes = kMemtable;
     database_ = Database::Open(directory_.path(), settings_).value();
     database_->pace().Watch(nullptr);
+    if (column_ == Column::kBodies) {
+      ASSERT_TRUE(database_->AddBodies().ok());
+    }
     reclaimer_ = std::make_unique<Reclaimer>(*database_, settings_, [this] {
       if (on_step_) on_step_();
       const uint64_t kept = Kept();
@@ -80,6 +83,7 @@ class ReclaimerTest : public testing::Test {
     std::string& value = values_[number];
     DeadBytes dead;
     if (column_ == Column::kHints) dead.hints = value.size();
+    if (column_ == Column::kBodies) dead.bodies = value.size();
     if (column_ == Column::kRecords) dead.ReplaceRecord(value.size(), bytes);
     value = Noise(bytes);
     rocksdb::WriteBatch batch;
@@ -142,7 +146,7 @@ class ReclaimerTest : public testing::Test {
 
   TemporaryDirectory directory_{QuickestFolder()};
   RocksSettings settings_ = SmallSettings();
-  Column column_ = Column::kRecords;
+  Column column_ = GetParam();
   Random random_{1};
   std::map<uint64_t, std::string> values_;
   uint64_t unflushed_ = 0, peak_ = 0, disk_bytes_ = uint64_t{1} << 40;
@@ -151,13 +155,16 @@ class ReclaimerTest : public testing::Test {
   std::unique_ptr<Reclaimer> reclaimer_;
 };
 
-TEST_F(ReclaimerTest, LoadingWritesEachValueOnce) {
+INSTANTIATE_TEST_SUITE_P(Columns, ReclaimerTest,
+                         testing::Values(Column::kRecords, Column::kBodies));
+
+TEST_P(ReclaimerTest, LoadingWritesEachValueOnce) {
   Load();
   EXPECT_GT(Written(), kData * 0.95);
   EXPECT_LT(Written(), kData * 1.2);
 }
 
-TEST_F(ReclaimerTest, OverwritingKeepsSpaceAndWritesBounded) {
+TEST_P(ReclaimerTest, OverwritingKeepsSpaceAndWritesBounded) {
   Load();
   const uint64_t loaded = Written();
   for (uint64_t i = 0; i < 2 * kKeys; ++i) Set(random_.Below(kKeys));
@@ -166,7 +173,7 @@ TEST_F(ReclaimerTest, OverwritingKeepsSpaceAndWritesBounded) {
   ExpectAllValues();
 }
 
-TEST_F(ReclaimerTest, OldColdDataIsNotRewrittenForTheGarbageOfHotKeys) {
+TEST_P(ReclaimerTest, OldColdDataIsNotRewrittenForTheGarbageOfHotKeys) {
   Load();
   ASSERT_TRUE(db().Flush({}, column()).ok());
   const std::set<uint64_t> cold = BlobFiles();
@@ -178,7 +185,7 @@ TEST_F(ReclaimerTest, OldColdDataIsNotRewrittenForTheGarbageOfHotKeys) {
   ExpectAllValues();
 }
 
-TEST_F(ReclaimerTest, DeletionsReachValuesThroughDeepLevels) {
+TEST_P(ReclaimerTest, DeletionsReachValuesThroughDeepLevels) {
   Load(kKeys / 4);
   ASSERT_TRUE(db().SetOptions(column(), {{"max_bytes_for_level_base", "2048"},
                                          {"max_bytes_for_level_multiplier", "3"}})
@@ -192,7 +199,7 @@ TEST_F(ReclaimerTest, DeletionsReachValuesThroughDeepLevels) {
   ExpectAllValues();
 }
 
-TEST_F(ReclaimerTest, FilesThatAreWhollyDeadGoWithoutACopy) {
+TEST_P(ReclaimerTest, FilesThatAreWhollyDeadGoWithoutACopy) {
   Load(kKeys / 4);
   DeleteEvery(1);
   Reclaim();
@@ -201,14 +208,14 @@ TEST_F(ReclaimerTest, FilesThatAreWhollyDeadGoWithoutACopy) {
   EXPECT_EQ(reclaimer_->dead_bytes(), 0u);
 }
 
-TEST_F(ReclaimerTest, ValuesInTablesAreFreedToo) {
+TEST_P(ReclaimerTest, ValuesInTablesAreFreedToo) {
   Load(kKeys, 2000);
   for (uint64_t number = 0; number < kKeys; ++number) Set(number, 10);  // as tombstones do
   Reclaim();
   EXPECT_LT(Kept(), kMemtable);
 }
 
-TEST_F(ReclaimerTest, DeliveredHintsAreFreed) {
+TEST_P(ReclaimerTest, DeliveredHintsAreFreed) {
   column_ = Column::kHints;
   Load(kKeys / 8);
   DeleteEvery(1);
@@ -216,7 +223,7 @@ TEST_F(ReclaimerTest, DeliveredHintsAreFreed) {
   EXPECT_EQ(Kept(), 0u);
 }
 
-TEST_F(ReclaimerTest, WhatDiedBeforeARestartIsFreed) {
+TEST_P(ReclaimerTest, WhatDiedBeforeARestartIsFreed) {
   Load(kKeys / 4);
   ASSERT_TRUE(db().CompactRange({}, column(), nullptr, nullptr).ok());
   DeleteEvery(2);
@@ -226,7 +233,7 @@ TEST_F(ReclaimerTest, WhatDiedBeforeARestartIsFreed) {
   ExpectAllValues();
 }
 
-TEST_F(ReclaimerTest, AFullDiskIsFreedWithinItsFreeSpace) {
+TEST_P(ReclaimerTest, AFullDiskIsFreedWithinItsFreeSpace) {
   Load(kKeys / 2);
   ASSERT_TRUE(db().Flush({}, database_->HandleOf(Column::kMeta)).ok());
   const uint64_t full = Kept();
@@ -238,7 +245,7 @@ TEST_F(ReclaimerTest, AFullDiskIsFreedWithinItsFreeSpace) {
   ExpectAllValues();
 }
 
-TEST_F(ReclaimerTest, WithoutRoomNothingIsCopiedAndNoWriterIsSlowedDown) {
+TEST_P(ReclaimerTest, WithoutRoomNothingIsCopiedAndNoWriterIsSlowedDown) {
   Load(kKeys / 4);
   DeleteEvery(2);
   disk_bytes_ = Kept();
@@ -248,7 +255,7 @@ TEST_F(ReclaimerTest, WithoutRoomNothingIsCopiedAndNoWriterIsSlowedDown) {
   EXPECT_EQ(reclaimer_->pressure(), 0);
 }
 
-TEST_F(ReclaimerTest, WhatASnapshotHasKeptIsFreedAfterIt) {
+TEST_P(ReclaimerTest, WhatASnapshotHasKeptIsFreedAfterIt) {
   Load(kKeys / 4);
   ASSERT_TRUE(database_->TakeSnapshot(1));
   Load(kKeys / 4);
@@ -259,7 +266,7 @@ TEST_F(ReclaimerTest, WhatASnapshotHasKeptIsFreedAfterIt) {
   EXPECT_LT(Kept(), 1.1 * kData / 4);
 }
 
-TEST_F(ReclaimerTest, ChangesDuringAPassAreKept) {
+TEST_P(ReclaimerTest, ChangesDuringAPassAreKept) {
   Load(kKeys / 4);
   DeleteEvery(2);
   on_step_ = [&] {
@@ -281,7 +288,7 @@ TEST_F(ReclaimerTest, ChangesDuringAPassAreKept) {
   ExpectAllValues();
 }
 
-TEST_F(ReclaimerTest, APassThatIsCutShortIsMadeUpFor) {
+TEST_P(ReclaimerTest, APassThatIsCutShortIsMadeUpFor) {
   Load(kKeys);
   DeleteEvery(2);
   on_step_ = [&] {
@@ -295,7 +302,7 @@ TEST_F(ReclaimerTest, APassThatIsCutShortIsMadeUpFor) {
   ExpectAllValues();
 }
 
-TEST_F(ReclaimerTest, GrowthDuringAPassSlowsWritersDownButADeletionDoesNot) {
+TEST_P(ReclaimerTest, GrowthDuringAPassSlowsWritersDownButADeletionDoesNot) {
   Load(kKeys / 2);
   DeleteEvery(2);
   double pressure = 0;
@@ -308,7 +315,7 @@ TEST_F(ReclaimerTest, GrowthDuringAPassSlowsWritersDownButADeletionDoesNot) {
   EXPECT_EQ(reclaimer_->pressure(), 0);
 }
 
-TEST_F(ReclaimerTest, NoDeletedBlobFileStaysOpen) {
+TEST_P(ReclaimerTest, NoDeletedBlobFileStaysOpen) {
   Load(kKeys / 4);
   ExpectAllValues();
   DeleteEvery(1);
@@ -320,7 +327,19 @@ TEST_F(ReclaimerTest, NoDeletedBlobFileStaysOpen) {
   }
 }
 
-TEST_F(ReclaimerTest, PressureReachesItsTopBeforeRocksDbStalls) {
+TEST_P(ReclaimerTest, NeighbouringBlobsAreReadTogether) {
+  Load(kKeys / 4);
+  ASSERT_TRUE(db().Flush({}, column()).ok());
+  BlobRelocation::Files files;
+  for (const uint64_t number : BlobFiles()) files[number] = "";
+  BlobRelocation relocation(files, "");
+  const std::string last = "\xff";
+  while (relocation.next() <= last) ASSERT_TRUE(relocation.ListMore(db(), column(), last).ok());
+  EXPECT_GT(relocation.bytes(), kData / 4);
+  EXPECT_EQ(relocation.reads(), files.size());
+}
+
+TEST_P(ReclaimerTest, PressureReachesItsTopBeforeRocksDbStalls) {
   ASSERT_TRUE(db().PauseBackgroundWork().ok());
   EXPECT_EQ(database_->Pressure(), 0);
   int writes_under_pressure = 0;

@@ -47,6 +47,16 @@ TEST_F(BackgroundPaceTest, WhatIsLeftAtTheEndDoesNotRest) {
   EXPECT_EQ(database_.pace->rests(), 0u);
 }
 
+TEST(BackgroundPace, TheShareOfACoreGrowsEvenlyWithTheUrgency) {
+  const auto share = [](double urgency) {
+    const auto work = BackgroundPace::WorkAt(urgency);
+    return work / (work + BackgroundPace::kRest);
+  };
+  EXPECT_NEAR(share(0), 0.11, 0.01);
+  EXPECT_NEAR(share(0.5), 0.36, 0.01);
+  EXPECT_NEAR(share(1), 0.61, 0.01);
+}
+
 TEST_F(BackgroundPaceTest, EveryKeyIsKept) {
   Fill(database_);
   Flush(database_);
