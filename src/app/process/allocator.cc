@@ -23,7 +23,7 @@ size_t __sanitizer_get_heap_size() __attribute__((weak));
 
 // jemalloc reads it when the process starts; MALLOC_CONF in the environment comes on top. From the
 // threshold on things are in the arena for large ones. Its own notes lie in huge pages, too.
-const char* malloc_conf = "oversize_threshold:131072,thp:always,metadata_thp:always";
+const char* malloc_conf = "narenas:1,oversize_threshold:131072,thp:always,metadata_thp:always";
 
 namespace kindred {
 namespace {
@@ -155,8 +155,8 @@ void ReleaseMemoryInBackground() {
   SetUpArenaOfLarge();
 }
 
-// Threads share arenas, of which there may be four for each core. One begins with a huge page of
-// its own when its first thread comes, so those that nobody uses are left alone.
+// MALLOC_CONF may ask for more arenas. One begins with a huge page of its own when its first thread
+// comes, so those that nobody uses are left alone.
 void KeepHugePagesWhole() {
   if (!HasJemalloc()) return;
   static const bool has_huge_pages = HasHugePages();

@@ -13,6 +13,9 @@
 // After a burst, such as of thousands of connections, nobody needs it next, and its pieces lie
 // between those of what lives on. So while more is free than in use, every piece goes back.
 //
+// All threads share one arena. Memory passes between the caches, and so between loops, workers and
+// RocksDB's threads. With an arena each, what one has freed would be of no use to the next.
+//
 // Things of 128 KiB and more have an arena of their own, with the same rule. Among the others, a
 // few small things that live on would keep the pages of a burst of replies: the kernel makes a huge
 // page whole again as long as anything is left in it.
