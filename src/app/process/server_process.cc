@@ -51,8 +51,8 @@ constexpr milliseconds kStandDown(250);
 // Half the time for which members serve a node that has left (coordinator/coordinator.cc).
 constexpr milliseconds kRedirectAfterLeaving(5000);
 constexpr uint64_t kLooksRemembered = 256;  // at what is read: about a minute
-constexpr size_t kWorkersMin = 2;
-constexpr size_t kWorkersMax = 8;
+constexpr size_t kWorkersMin = 8;           // they mostly wait for the disk
+constexpr size_t kWorkersMax = 16;
 // Work that may wait for the pool; loops keep the rest.
 constexpr size_t kWorkerTasksMax = 10000;
 constexpr size_t kScriptWorkers = 16;  // for long scripts and commands, and for searches

@@ -25,11 +25,12 @@ bool SkipTo(const std::string& key, rocksdb::Iterator& it) {
   return true;
 }
 
-// A comparison reads neighbouring slots one by one, and these share their blocks.
+// Comparisons and the reaper read neighbouring slots one by one, and these share their blocks.
 bool HasFewSlots(const ScanRequest& request) {
   constexpr int kFewSlots = 8;
   return request.omits_bodies && request.column == Column::kRecords && !request.until.empty() &&
-         ByteReader(request.until).U16() - ByteReader(request.from).U16() <= kFewSlots;
+         (request.entries_max == 1 ||
+          ByteReader(request.until).U16() - ByteReader(request.from).U16() <= kFewSlots);
 }
 
 // Where some slots behind that of `from` begin.

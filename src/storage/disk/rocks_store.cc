@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
+#include <numeric>
 #include <utility>
 
 #include "base/hex.h"
@@ -94,6 +95,33 @@ rocksdb::Status CheckEntry(const RocksSettings& settings, Column column, std::st
   return rocksdb::Status::Corruption(fmt::format("the entry {} in the column {} does not decode",
                                                  HexEncode(key.substr(0, kKeyBytesShown)),
                                                  kColumnNames[static_cast<size_t>(column)]));
+}
+
+// Appends to the `wanted` values what one column has. The first pass starts the device on the later
+// keys. The first key is always read.
+void AppendTogether(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle,
+                    std::span<const std::string> keys, std::span<const size_t> wanted,
+                    std::span<std::string> values, std::span<Found> found) {
+  uint64_t bytes = 0;
+  const auto read = [&](size_t i, const PageCacheOnly* scope) {
+    rocksdb::PinnableSlice piece;
+    const rocksdb::Status status = db.Get({}, handle, keys[i], &piece);
+    if (scope != nullptr && scope->is_refused()) return;
+    found[i] = FoundOf(status);
+    if (status.ok()) values[i].append(piece.ToStringView());
+    bytes += piece.size();
+  };
+  for (const size_t i : wanted) found[i] = Found::kNotInMemory;
+  for (const size_t i : wanted) {
+    if (i == wanted.front() || bytes > kLoadedTogetherBytes || !PageCacheOnly::IsSupported())
+      continue;
+    PageCacheOnly scope(PageCacheOnly::OnMiss::kStartReading);
+    read(i, &scope);
+  }
+  for (const size_t i : wanted) {
+    if (found[i] == Found::kNotInMemory && (i == wanted.front() || bytes <= kLoadedTogetherBytes))
+      read(i, nullptr);
+  }
 }
 
 // A start needs all of these columns, so it cannot wait for other replicas to answer instead.
@@ -183,7 +211,7 @@ Found RocksStore::GetAtOnce(Column column, std::string_view key, std::string* va
   const bool is_record = column == Column::kRecords;
   if (is_record && !stored_keys_.MayHave(key)) return Found::kMissing;
   const bool reads_files = read_budget_bytes != 0 && PageCacheOnly::IsAdvisable();
-  MemoryOdds& odds = reads_files ? page_cache_odds_ : block_cache_odds_;
+  MemoryOdds& odds = omits_body ? header_odds_ : reads_files ? page_cache_odds_ : block_cache_odds_;
   if (!odds.IsWorthALook()) {
     loads_.fetch_add(1, std::memory_order_relaxed);
     return Found::kNotInMemory;
@@ -256,22 +284,20 @@ std::vector<Found> RocksStore::TryLoad(std::span<const std::string> keys,
   std::vector<Found> found(keys.size(), Found::kNotInMemory);
   values->assign(keys.size(), {});
   const auto look_up = [&](rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle) {
-    uint64_t bytes = 0;
-    const auto read = [&](size_t i) {
-      return FoundOf(ReadValid(db, handle, {}, Column::kRecords, keys[i], &(*values)[i]));
-    };
-    // The first pass starts the device on the blocks of the later keys. The first key is always
-    // loaded.
-    const bool starts_reads = PageCacheOnly::IsSupported();
-    for (size_t i = 1; starts_reads && i < keys.size() && bytes <= kLoadedTogetherBytes; ++i) {
-      PageCacheOnly scope(PageCacheOnly::OnMiss::kStartReading);
-      if (const Found at_once = read(i); !scope.is_refused()) found[i] = at_once;
-      if (found[i] == Found::kFound) bytes += (*values)[i].size();
-    }
-    for (size_t i = 0; i < keys.size() && (i == 0 || bytes <= kLoadedTogetherBytes); ++i) {
-      if (found[i] != Found::kNotInMemory) continue;
-      found[i] = read(i);
-      bytes += (*values)[i].size();
+    std::vector<size_t> wanted(keys.size());
+    std::iota(wanted.begin(), wanted.end(), 0);
+    AppendTogether(db, handle, keys, wanted, *values, found);
+    std::erase_if(wanted, [&](size_t i) { return !HasHeader((*values)[i]); });
+    if (database_->has_bodies())
+      AppendTogether(db, database_->HandleOf(Column::kBodies), keys, wanted, *values, found);
+    for (size_t i = 0; i < keys.size(); ++i) {
+      std::string& value = (*values)[i];
+      if (found[i] == Found::kNotInMemory || (found[i] == Found::kMissing && value.empty()))
+        continue;
+      // A write may have come between the header and the body.
+      if (!CheckEntry(settings_, Column::kRecords, keys[i], value).ok())
+        found[i] = FoundOf(ReadValid(db, handle, {}, Column::kRecords, keys[i], &value));
+      if (found[i] != Found::kFound) value.clear();
     }
     return rocksdb::Status::OK();
   };

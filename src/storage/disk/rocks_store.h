@@ -144,6 +144,7 @@ class RocksStore : public Store {
   std::unique_ptr<CommitThread> commit_thread_;
   std::atomic<bool> started_{false};
   MemoryOdds block_cache_odds_, page_cache_odds_;
+  MemoryOdds header_odds_;  // headers may all be in memory while no body is
   std::atomic<uint64_t> lookups_{0};
   std::atomic<uint64_t> loads_{0};
   std::atomic<uint64_t> found_{0};

@@ -114,6 +114,10 @@ void TuneForBodies(const RocksSettings& settings, rocksdb::ColumnFamilyOptions* 
   SetShape(LevelShape::ForBlobs(settings.memtable_bytes), options);
   options->memtable_factory = NewSkipListMemtableFactory();
   options->min_blob_size = 0;
+  options->optimize_filters_for_hits = true;  // a header has told that the body is there
+  options->blob_cache = nullptr;  // the record cache has them, and they would displace the headers
+  options->memtable_whole_key_filtering = true;
+  options->memtable_prefix_bloom_size_ratio = 0.001;
   options->sample_for_compression = 0;
   options->compression = options->bottommost_compression = rocksdb::kNoCompression;
 }
