@@ -20,7 +20,7 @@ set(KINDRED_SIDE_BY_SIDE
 # Every feature keeps a case with real processes in `make test`.
 set(KINDRED_LONG
   bench_quick bench_quick_large bench_quick_transfers bench_quick_search fuzz_search_query
-  large_cluster memory service
+  gigabytes large_cluster memory service
   json_and_bloom_peers minio newer_commands sim_large_cluster sim_third_node
   redis_compat_node_2 redis_compat_node_3 redis_compat_killed
   redis_compat_cluster_map_changes:*other_libraries*

@@ -147,10 +147,15 @@ void LoadConnection::AddWords(const std::string& key_prefix, Made& made) const {
 // Eight bytes at a time, so that large values take little of the CPU that the servers need.
 void LoadConnection::Randomize(char* value) {
   const size_t size = static_cast<size_t>(batch_.value_bytes);
-  for (size_t at = 0; at < size; at += sizeof(uint64_t)) {
-    const uint64_t bits = random_();
-    std::memcpy(value + at, &bits, std::min(sizeof bits, size - at));
+  uint64_t bits = random_() | 1;
+  size_t at = 0;
+  for (; at + sizeof bits <= size; at += sizeof bits) {
+    std::memcpy(value + at, &bits, sizeof bits);
+    bits ^= bits << 13;  // xorshift64
+    bits ^= bits >> 7;
+    bits ^= bits << 17;
   }
+  std::memcpy(value + at, &bits, size - at);
 }
 
 LoadConnection::~LoadConnection() { close(fd_); }

@@ -16,5 +16,5 @@ foreach(test IN LISTS process_tests)
   kindred_test(process_${name} process 300
     ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/${test})
 endforeach()
-# One of its cases runs for ten minutes.
-set_tests_properties(process_atomic_test_long PROPERTIES TIMEOUT 1200)
+# Each has a case of about ten minutes.
+set_tests_properties(process_atomic_test_long process_gigabytes_test PROPERTIES TIMEOUT 1200)
