@@ -70,7 +70,8 @@ class SnapshotContents final : public PageSource {
 
 class SnapshotStory {
  public:
-  SnapshotStory(uint64_t seed, const WorldOptions& options) : world_(seed, options) {
+  SnapshotStory(uint64_t seed, const WorldOptions& options, bool is_incremental = false)
+      : world_(seed, options), is_incremental_(is_incremental) {
     Every(20'000, &SnapshotStory::Transfer);
     Every(40'000, &SnapshotStory::WriteOnce);
     Every(150'000, &SnapshotStory::TakeSnapshot);
@@ -80,6 +81,8 @@ class SnapshotStory {
   std::string wrong;
   int checked = 0;
   int unchanged_slots = 0;
+  int bodies_read = 0;
+  int bodies_kept = 0;
 
  private:
   struct Reading {
@@ -88,6 +91,8 @@ class SnapshotStory {
     std::set<std::string> acknowledged;  // when it began
     SnapshotContents contents;
     std::string digests;
+    bool has_begun = false;
+    std::map<std::string, std::string> owed;  // outlines, by record key
   };
   struct Payment {
     std::string from, to;
@@ -144,6 +149,9 @@ class SnapshotStory {
           ReplyNode reply;
           ASSERT_TRUE(ParseReply(bytes, &reply).ok());
           if (reply.items.empty() && !bytes.starts_with("-TRYAGAIN")) return;
+          if (is_incremental_)
+            return OnIncrement(reading, reply,
+                               bytes.find(":" + std::to_string(kSlots) + "\r") == 4);
           if (reply.items.size() == 4) reading->digests = reply.items[3].text;
           if (reply.items.size() == 3) reading->contents.AddPage(reply.items[1].text);
           if (bytes.starts_with("*3\r\n:" + std::to_string(kSlots))) return Check(*reading);
@@ -151,6 +159,45 @@ class SnapshotStory {
             Ask(reading, {"kindred", "snapshot", "next", "20"});
           });
         });
+  }
+
+  // As an incremental backup, it takes a body from an earlier snapshot if the outline is the same.
+  void OnIncrement(const std::shared_ptr<Reading>& reading, const ReplyNode& reply, bool is_last) {
+    if (reading->has_begun && !reply.items.empty()) {
+      reading->contents.AddPage(reply.items[1].text);
+      reply.items.size() == 4 ? AddOutlines(*reading, reply.items[3].text)
+                              : AddBodies(*reading, reply.items[1].text);
+      if (is_last && reading->owed.empty()) return Check(*reading);
+    }
+    reading->has_begun = true;
+    world_.After(1000, [this, reading] {
+      std::vector<std::string_view> bodies = {"kindred", "snapshot", "bodies"};
+      for (const auto& each : reading->owed) bodies.emplace_back(each.first);
+      reading->owed.empty() ? Ask(reading, {"kindred", "snapshot", "headers", "20"})
+                            : Ask(reading, bodies);
+    });
+  }
+
+  void AddOutlines(Reading& reading, std::string_view outlines) {
+    for (ByteReader in(outlines); !in.AtEnd();) {
+      const std::string key(in.Bytes()), outline(in.Bytes());
+      if (const auto kept = bodies_.find(key + outline); kept != bodies_.end()) {
+        ++bodies_kept;
+        reading.contents.AddPage(kept->second);
+      } else {
+        reading.owed[key] = outline;
+      }
+    }
+  }
+
+  void AddBodies(Reading& reading, std::string_view page) {
+    for (ByteReader in(page); !in.AtEnd(); ++bodies_read) {
+      const std::string key(in.Bytes());
+      std::string& kept = bodies_[key + reading.owed.at(key)] = "";
+      ByteWriter(&kept).Bytes(key);
+      ByteWriter(&kept).Bytes(in.Bytes());
+      reading.owed.erase(key);
+    }
   }
 
   void Check(Reading& reading) {
@@ -202,6 +249,8 @@ class SnapshotStory {
   static constexpr uint64_t kJournals = 4;
 
   World world_;
+  const bool is_incremental_;
+  std::map<std::string, std::string> bodies_;  // pages of one record, by its key and outline
   uint64_t last_number_ = 0;
   std::map<std::string, Payment> payments_;
   std::set<std::string> acknowledged_;
@@ -227,6 +276,23 @@ TEST(Snapshots, HoldWholeTransactionsAndAllAcknowledgedWrites) {
   }
   EXPECT_GT(unchanged_slots, seeds);
   EXPECT_GT(checked, 3 * seeds);
+}
+
+TEST(Snapshots, AreWholeWithTheBodiesOfEarlierOnes) {
+  constexpr int kSeeds = 30;
+  int checked = 0, bodies_read = 0, bodies_kept = 0;
+  for (int seed = 1; seed <= kSeeds; ++seed) {
+    WorldOptions options = SnapshotWorld(seed);
+    options.headers = true;
+    const SnapshotStory story(seed, options, /*is_incremental=*/true);
+    EXPECT_EQ(story.wrong, "") << "seed " << seed << Describe(options);
+    checked += story.checked;
+    bodies_read += story.bodies_read;
+    bodies_kept += story.bodies_kept;
+  }
+  EXPECT_GT(checked, 2 * kSeeds);
+  EXPECT_GT(bodies_read, kSeeds);
+  EXPECT_GT(bodies_kept, kSeeds);
 }
 
 testing::AssertionResult SnapshotsFailWithout(Rule Rules::*rule) {

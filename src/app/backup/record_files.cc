@@ -143,6 +143,11 @@ RecordFileWriter::RecordFileWriter(ByteSink sink, RecordFiles& base)
 RecordFileWriter::~RecordFileWriter() = default;
 
 void RecordFileWriter::Put(std::string_view key, std::string_view value) {
+  if (owed_.empty()) return Write(key, value);
+  waiting_.emplace_back(key, value);
+}
+
+void RecordFileWriter::Write(std::string_view key, std::string_view value) {
   if (table_->status.ok()) table_->status = table_->writer.Put(key, value);
 }
 
@@ -159,6 +164,24 @@ absl::Status RecordFileWriter::Add(std::string_view key, std::string_view value)
   // The summary is always written, since a table file cannot be empty.
   if (!is_in_base || base_.value() != value || key == kSummaryEntry) Put(key, value);
   if (is_in_base) base_.Next();
+  return status();
+}
+
+absl::Status RecordFileWriter::AddLater(std::string_view key,
+                                        absl::FunctionRef<bool(std::string_view value)> is_same) {
+  for (; base_.valid() && base_.key() < key; base_.Next()) Put(base_.key(), "");
+  const bool is_in_base = base_.valid() && base_.key() == key;
+  if (!is_in_base || !is_same(base_.value())) owed_.emplace_back(key);
+  if (is_in_base) base_.Next();
+  return status();
+}
+
+absl::Status RecordFileWriter::Supply(std::string_view value) {
+  Write(owed_.front(), value);
+  owed_.pop_front();
+  for (; !waiting_.empty() && (owed_.empty() || waiting_.front().first < owed_.front());
+       waiting_.pop_front())
+    Write(waiting_.front().first, waiting_.front().second);
   return status();
 }
 

@@ -14,10 +14,12 @@
 #define KINDRED_BACKUP_RECORD_FILES_H_
 
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -79,21 +81,34 @@ class RecordFileWriter {
   RecordFileWriter(ByteSink sink, RecordFiles& base);
   ~RecordFileWriter();
 
+  // REQUIRES: nothing was added
+  bool has_base() const { return base_.valid(); }
   // The keys must ascend.
   absl::Status Add(std::string_view key, std::string_view value);
   // The base's entries of a range stay, as far as `keeps` says so. It counts as adding them.
   absl::Status Keep(std::string_view from, std::string_view until,
                     absl::FunctionRef<bool(std::string_view key, std::string_view value)> keeps);
+  // Adds a key whose value is not at hand. The base's stays if `is_same` says so. Otherwise the
+  // value is *owed*, and later entries wait in memory.
+  absl::Status AddLater(std::string_view key,
+                        absl::FunctionRef<bool(std::string_view value)> is_same);
+  const std::deque<std::string>& owed() const { return owed_; }
+  // The value of the first of them.
+  absl::Status Supply(std::string_view value);
+  // REQUIRES: none is owed
   absl::Status Finish();
 
  private:
   struct Table;
 
   void Put(std::string_view key, std::string_view value);
+  void Write(std::string_view key, std::string_view value);
   absl::Status status() const;
 
   RecordFiles& base_;
   const std::unique_ptr<Table> table_;
+  std::deque<std::string> owed_;
+  std::deque<std::pair<std::string, std::string>> waiting_;
 };
 
 }  // namespace kindred

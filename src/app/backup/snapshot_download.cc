@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <ctime>
+#include <iterator>
 #include <thread>
 #include <vector>
 
@@ -20,6 +21,7 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
+constexpr size_t kBodiesAtOnce = 128;
 constexpr int kDownloadsMax = 3;
 constexpr milliseconds kRetryFor(10'000);
 constexpr milliseconds kRetryAfter(500);
@@ -74,6 +76,15 @@ bool HoldsCollection(std::string_view record_key, std::string_view bytes) {
   return std::ranges::any_of(record.versions, IsCollection, &Version::kind);
 }
 
+// A dot names one value.
+bool HasVersionsOf(std::string_view bytes, const Record& outline) {
+  const std::optional<Record> record = DecodeStoredRecord(bytes);
+  const auto is_same = [](const Version& a, const Version& b) {
+    return a.dot == b.dot && a.kind == b.kind && a.expires_ms == b.expires_ms;
+  };
+  return record.has_value() && std::ranges::equal(record->versions, outline.versions, is_same);
+}
+
 class Download {
  public:
   Download(RedisClient& client, RecordFileWriter& file, const DigestsOfSlots& of_base,
@@ -93,9 +104,12 @@ class Download {
     status.Update(indexes.status());
     only_collections_ = source.only_collections;
     wanted_ = source.slots;
+    asks_headers_ = file_.has_base() && KnowsHeaders();
     if (status.ok() && source.with_keys) status = Begin(source.is_partial);
-    while (status.ok() && source.with_keys && slot_ < kSlots)
+    while (status.ok() && source.with_keys && slot_ < kSlots) {
       status = IsSkipped(slot_) ? KeepSlot() : CopyPage();
+      while (status.ok() && !file_.owed().empty()) status = CopyBodies();
+    }
     if (status.ok()) status = AddDigests();
     if (status.ok()) status = file_.Add(kFunctionsEntry, *functions);
     if (status.ok() && !indexes->empty()) status = file_.Add(kIndexesEntry, *indexes);
@@ -204,13 +218,36 @@ class Download {
   }
 
   absl::Status CopyPage() {
-    const auto begun = TimeOn(CLOCK_MONOTONIC), cpu_before = TimeOn(CLOCK_THREAD_CPUTIME_ID);
-    std::vector<std::string> words = {"KINDRED", "SNAPSHOT", "NEXT",
+    std::vector<std::string> words = {"KINDRED", "SNAPSHOT", asks_headers_ ? "HEADERS" : "NEXT",
                                       std::to_string(pace_.page_records())};
     for (until_ = std::max(until_, slot_ + 1); until_ < kSlots && !IsSkipped(until_);) ++until_;
     // Older nodes know no range, and tell no digests.
     if (until_ < kSlots || (slot_ > 0 && IsSkipped(slot_ - 1)))
       words.insert(words.end(), {std::to_string(slot_), std::to_string(until_)});
+    return Copy(words);
+  }
+
+  absl::Status CopyBodies() {
+    const size_t owed = file_.owed().size();
+    std::vector<std::string> words = {"KINDRED", "SNAPSHOT", "BODIES"};
+    std::copy_n(file_.owed().begin(), std::min(owed, kBodiesAtOnce), std::back_inserter(words));
+    absl::Status status = Copy(words);
+    return status.ok() && file_.owed().size() == owed ? Changed() : status;
+  }
+
+  // A write that only one replica had is gone if that replica is.
+  absl::Status Changed() const {
+    return absl::UnavailableError(client_.name() + " has lost a part of the snapshot");
+  }
+
+  // Before BEGIN this fails either way, but for its syntax only up to 0.3.0.
+  bool KnowsHeaders() {
+    const auto reply = client_.Ask({"KINDRED", "SNAPSHOT", "HEADERS", "1"});
+    return reply.ok() && TextOfReply(**reply).ends_with("has no snapshot");
+  }
+
+  absl::Status Copy(const std::vector<std::string>& words) {
+    const auto begun = TimeOn(CLOCK_MONOTONIC), cpu_before = TimeOn(CLOCK_THREAD_CPUTIME_ID);
     const auto reply = Ask(words, "TRYAGAIN");
     if (!reply.ok()) return reply.status();
     if ((*reply)->elements < 2) return Malformed();
@@ -219,24 +256,49 @@ class Download {
     step.percent =
         (*reply)->elements > 2 ? (*reply)->element[2]->integer : DownloadPace::kOfOldNodes;
     const std::string_view page = TextOfReply(*(*reply)->element[1]);
-    if (absl::Status status = AddPage(page, &step.records); !status.ok()) return status;
-    step.bytes = page.size();
+    const std::string_view outlines =
+        (*reply)->elements > 3 ? TextOfReply(*(*reply)->element[3]) : "";
+    absl::Status status = file_.owed().empty() ? AddPage(page, outlines, &step.records)
+                                               : AddBodies(page, &step.records);
+    if (!status.ok()) return status;
+    step.bytes = page.size() + outlines.size();
     step.storing = TimeOn(CLOCK_MONOTONIC) - begun - step.asking;
     step.cpu = TimeOn(CLOCK_THREAD_CPUTIME_ID) - cpu_before;
-    control_.on_bytes(bytes_ += page.size());
-    limiter_.Wait(page.size(), [this] { return !Progress().ok(); });
+    control_.on_bytes(bytes_ += step.bytes);
+    limiter_.Wait(step.bytes, [this] { return !Progress().ok(); });
     const DownloadPace::Duration rest = pace_.OnPage(step);
     if (control_.bytes_per_s == 0) std::this_thread::sleep_for(rest);
     return absl::OkStatus();
   }
 
-  absl::Status AddPage(std::string_view page, size_t* records) {
-    for (ByteReader in(page); !in.AtEnd(); ++*records) {
+  absl::Status AddPage(std::string_view page, std::string_view outlines, size_t* records) {
+    for (ByteReader small(page), large(outlines); !small.AtEnd() || !large.AtEnd(); ++*records) {
+      const bool is_large = small.AtEnd() || (!large.AtEnd() && ByteReader(large).Bytes() <
+                                                                    ByteReader(small).Bytes());
+      ByteReader& in = is_large ? large : small;
       const std::string_view key = in.Bytes(), record = in.Bytes();
       if (!in.ok() || !IsRecordKey(key)) return Malformed();
       if (only_collections_ && !HoldsCollection(key, record)) continue;
-      if (absl::Status status = file_.Add(key, record); !status.ok()) return status;
+      absl::Status status = is_large ? AddOutline(key, record) : file_.Add(key, record);
+      if (!status.ok()) return status;
       Count(key);
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status AddOutline(std::string_view key, std::string_view bytes) {
+    const std::optional<Record> outline = DecodeStoredRecord(bytes);
+    if (!outline.has_value()) return Malformed();
+    return file_.AddLater(key,
+                          [&](std::string_view kept) { return HasVersionsOf(kept, *outline); });
+  }
+
+  absl::Status AddBodies(std::string_view page, size_t* records) {
+    for (ByteReader in(page); !in.AtEnd(); ++*records) {
+      const std::string_view key = in.Bytes(), record = in.Bytes();
+      if (!in.ok() || file_.owed().empty()) return Malformed();
+      if (key != file_.owed().front()) return Changed();
+      if (absl::Status status = file_.Supply(record); !status.ok()) return status;
     }
     return absl::OkStatus();
   }
@@ -265,6 +327,7 @@ class Download {
   SnapshotSummary summary_;
   DigestsOfSlots digests_ = DigestsOfSlots(kSlots);
   bool only_collections_ = false;
+  bool asks_headers_ = false;
   std::vector<bool> wanted_;  // see SnapshotSource::slots
   std::string lack_;          // see kPartialEntry
   uint64_t slot_ = 0;

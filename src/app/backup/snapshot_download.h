@@ -1,8 +1,8 @@
 // Has a node take a snapshot of its cluster, and writes that into a record file. If the node or the
 // snapshot is lost meanwhile, it starts again.
 //
-// Slots that have the same digest as in the base are not read. Without a rate limit it goes at the
-// pace that the nodes tell (repair/pacer.h).
+// Slots that have the same digest as in the base are not read, nor are the large values that it
+// has. Without a rate limit it goes at the pace that the nodes tell (repair/pacer.h).
 //
 // Errors are sentences for the user. Runs on the calling thread.
 #ifndef KINDRED_BACKUP_SNAPSHOT_DOWNLOAD_H_

@@ -4,6 +4,8 @@
 //   BEGIN                   -> [time_ms, epoch_ms, databases, digests]
 //   BEGIN PARTIAL           -> the same, and [vnodes, below majority, without copy]
 //   NEXT count [from until] -> [slot, page, pace]
+//   HEADERS count [from until] -> the same, and `outlines`: the large records, without payloads
+//   BODIES record_key...    -> [slot, page, pace] with the first few of these
 //
 // The times are those of Call, and `databases` is DatabaseMap::Encode. A page has at most `count`
 // records of the slots from `from` up to, but without, `until`; a snapshot is only read forwards.
@@ -12,7 +14,9 @@
 //   digests := u64*                                  ClusterSnapshot::SlotDigests
 //   page := (record_key:bytes record:bytes)*         ascending; without dead and internal keys
 //
-// A record without siblings has a constant dot, so its bytes change only with its value.
+// A small record without siblings has a constant dot, so its bytes change only with its value. A
+// large one keeps its dot, by which the next backup knows it from its outline. `outlines` has the
+// form of a page. The last page of HEADERS does not end the snapshot.
 //
 // Owned by its loop.
 #ifndef KINDRED_SNAPSHOT_CLIENT_SNAPSHOTS_H_
@@ -59,7 +63,13 @@ class ClientSnapshots {
   };
 
   void Begin(uint64_t connection, uint64_t request, bool is_partial, const Turn& turn);
-  void Next(uint64_t connection, uint64_t request, Args numbers, const Turn& turn);
+  void Next(uint64_t connection, uint64_t request, Args numbers, bool omits_bodies,
+            const Turn& turn);
+  void Bodies(uint64_t connection, uint64_t request, Args keys, const Turn& turn);
+  enum class Read { kNext, kHeaders, kBodies };
+  // The connection is busy until the result is called.
+  ClusterSnapshot::OnPage AwaitPage(uint64_t connection, uint64_t request, Read read,
+                                    const Turn& turn);
   void End(uint64_t connection, const Turn& turn);
 
   const Deps deps_;

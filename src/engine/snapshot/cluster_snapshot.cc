@@ -4,9 +4,11 @@
 #include <utility>
 #include <vector>
 
+#include "replica/record_header.h"
 #include "replica/stored_entries.h"
 #include "replica/stored_group.h"
 #include "replica/valid_entries.h"
+#include "store/header.h"
 #include "store/keys.h"
 #include "topology/slot.h"
 
@@ -45,15 +47,21 @@ bool AddToInput(SnapshotTell& page, Column column, RecoveryInput* input) {
 }
 
 // Likewise. What is the same in `merged_before`, as nearly all is, is not decoded again.
-bool MergeInto(const SnapshotTell& page, const SnapshotTell* merged_before, RecordsByKey* records) {
+bool MergeInto(const SnapshotTell& page, const SnapshotTell* merged_before, SnapshotPage* into) {
   std::span<const SnapshotTell::Item> known;
   if (merged_before != nullptr) known = merged_before->items;
   for (const SnapshotTell::Item& item : page.items) {
     while (!known.empty() && known.front().key < item.key) known = known.subspan(1);
     if (!known.empty() && known.front() == item) continue;
-    std::optional<Record> record = DecodeStoredRecord(item.value);
+    std::optional<Record> record;
+    if (!IsOnlyHeader(item.value)) {
+      record = DecodeStoredRecord(item.value);
+    } else if (const std::optional<RecordHeader> header = RecordHeader::Decode(item.value)) {
+      record = header->outline();
+      into->outlined.insert(item.key);
+    }
     if (!record.has_value() || !IsRecordKey(item.key)) return false;
-    Record& merged = records->try_emplace(records->end(), item.key)->second;
+    Record& merged = into->records.try_emplace(into->records.end(), item.key)->second;
     merged = merged.empty() ? *std::move(record) : Merge(merged, *record);
   }
   return true;
@@ -283,32 +291,74 @@ uint32_t ClusterSnapshot::PlanPage(uint32_t entries_max, uint32_t until_slot,
   return end;
 }
 
-void ClusterSnapshot::ReadPage(uint32_t entries_max, uint32_t until_slot, OnPage then,
-                               const Turn& turn) {
+void ClusterSnapshot::ReadPage(uint32_t entries_max, uint32_t until_slot, bool omits_bodies,
+                               OnPage then, const Turn& turn) {
   const auto first = static_cast<uint16_t>(slot());
   const uint32_t vnode = topology().VnodeOf(first);
   PeerList asked = DistinctOf(SourcesOf(vnode), first);
   if (needs_[vnode] == 0) {  // only hints are left of it
     const uint32_t behind = std::min(topology().SlotsOf(vnode).second + 1u, until_slot);
     Answers none;
-    return then(MergePages({}, none, StartOfSlot(behind), turn), turn);
+    return then(FinishPage({}, none, StartOfSlot(behind), turn), turn);
   }
   if (asked.empty()) return then(absl::DataLossError(""), turn);
   const std::string until = StartOfSlot(PlanPage(entries_max, until_slot, &asked));
   auto on_pages = [self = shared_from_this(), asked, until, then = std::move(then)](
                       Answers&& answers, const Turn& later) {
-    then(self->MergePages(asked, answers, until, later), later);
+    then(self->FinishPage(asked, answers, until, later), later);
   };
-  rounds_.Ask(
-      {asked.begin(), asked.end()},
-      SnapshotRead{0, name_, static_cast<uint8_t>(Column::kRecords), position_, until, entries_max},
-      std::move(on_pages), turn);
+  const uint8_t column =
+      omits_bodies && turn.view->peer_version() >= SnapshotRead::kVersionOfHeaders
+          ? SnapshotRead::kHeaders
+          : static_cast<uint8_t>(Column::kRecords);
+  rounds_.Ask({asked.begin(), asked.end()},
+              SnapshotRead{0, name_, column, position_, until, entries_max}, std::move(on_pages),
+              turn);
+}
+
+absl::StatusOr<SnapshotPage> ClusterSnapshot::FinishPage(const PeerList& asked, Answers& answers,
+                                                         std::string until, const Turn& turn) {
+  absl::StatusOr<SnapshotPage> page = MergePages(asked, answers, position_, &until, turn);
+  if (!page.ok()) return page;
+  slots_read_ += ByteReader(until).U16() - slot();
+  records_read_ += page->records.size();
+  position_ = std::move(until);
+  return page;
+}
+
+// One round takes the keys of one vnode.
+void ClusterSnapshot::ReadKeys(std::vector<std::string> keys, OnPage then, const Turn& turn) {
+  const uint32_t vnode = view_.VnodeOfRecordKey(keys.front());
+  std::erase_if(keys, [&](const std::string& key) { return view_.VnodeOfRecordKey(key) != vnode; });
+  const PeerList sources = SourcesOf(vnode);
+  PeerList asked;
+  for (const std::string& key : keys) {
+    for (Peer peer : DistinctOf(sources, ByteReader(key).U16())) {
+      if (!asked.Has(peer)) asked.push_back(peer);
+    }
+  }
+  if (asked.empty()) return then(absl::DataLossError(""), turn);
+  auto on_pages = [self = shared_from_this(), asked, keys, then = std::move(then)](
+                      Answers&& answers, const Turn& later) {
+    std::string until = keys.back() + '\0';
+    auto page = self->MergePages(asked, answers, keys.front(), &until, later);
+    if (page.ok()) {
+      std::erase_if(page->records, [&](const auto& each) {
+        return !std::ranges::binary_search(keys, each.first);
+      });
+    }
+    then(std::move(page), later);
+  };
+  SnapshotRead read = ReadOfPrefix(name_, Column::kRecords, "");
+  read.keys = std::move(keys);
+  rounds_.Ask({asked.begin(), asked.end()}, std::move(read), std::move(on_pages), turn);
 }
 
 // As far as the shortest page reaches. Without one of them the page is read again, from others.
-absl::StatusOr<RecordsByKey> ClusterSnapshot::MergePages(const PeerList& asked, Answers& answers,
-                                                         std::string until, const Turn& turn) {
-  RecordsByKey records;
+absl::StatusOr<SnapshotPage> ClusterSnapshot::MergePages(const PeerList& asked, Answers& answers,
+                                                         const std::string& from,
+                                                         std::string* until, const Turn& turn) {
+  SnapshotPage merged;
   const SnapshotTell* last = nullptr;
   bool is_whole = true;
   pace_ = rounds_.pacer().NoteActivity();
@@ -320,8 +370,8 @@ absl::StatusOr<RecordsByKey> ClusterSnapshot::MergePages(const PeerList& asked, 
     }
     const SnapshotTell& page = answers[peer];
     const bool goes_on =
-        page.next.empty() || (page.next > position_ && page.next.size() >= kRecordKeyPrefixBytes);
-    if (!page.ok || !goes_on || !MergeInto(page, last, &records)) {
+        page.next.empty() || (page.next > from && page.next.size() >= kRecordKeyPrefixBytes);
+    if (!page.ok || !goes_on || !MergeInto(page, last, &merged)) {
       Drop(peer, turn);
       is_whole = false;
       continue;
@@ -329,15 +379,12 @@ absl::StatusOr<RecordsByKey> ClusterSnapshot::MergePages(const PeerList& asked, 
     last = &page;
     silent_.erase(peer);
     pace_ = std::min(pace_, page.pace != 0 ? page.pace : Pacer::kMildFloor);  // 0: not told
-    if (!page.next.empty()) until = std::min(until, page.next);
+    if (!page.next.empty()) *until = std::min(*until, page.next);
   }
   if (!is_whole) return absl::UnavailableError("");
-  records.erase(records.lower_bound(until), records.end());
-  recovery_->ApplyTo(position_, until, &records);
-  slots_read_ += ByteReader(until).U16() - slot();
-  records_read_ += records.size();
-  position_ = std::move(until);
-  return records;
+  merged.records.erase(merged.records.lower_bound(*until), merged.records.end());
+  recovery_->ApplyTo(from, *until, &merged.records);
+  return merged;
 }
 
 }  // namespace kindred

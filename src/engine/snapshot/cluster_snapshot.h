@@ -33,11 +33,16 @@
 
 namespace kindred {
 
+struct SnapshotPage {
+  RecordsByKey records;
+  std::set<std::string> outlined;  // these lack their payloads (replica/record_header.h)
+};
+
 class ClusterSnapshot : public std::enable_shared_from_this<ClusterSnapshot> {
  public:
   using OnTaken = std::function<void(bool is_taken, const Turn&)>;
   // Unavailable: too few replicas answer just now. DataLoss: too few still have the snapshot.
-  using OnPage = std::function<void(absl::StatusOr<RecordsByKey>, const Turn&)>;
+  using OnPage = std::function<void(absl::StatusOr<SnapshotPage>, const Turn&)>;
 
   // `rounds` and `rules` outlive it. No other snapshot has this name.
   ClusterSnapshot(SnapshotRounds& rounds, const Rules& rules, uint64_t name, const Turn& turn,
@@ -46,7 +51,11 @@ class ClusterSnapshot : public std::enable_shared_from_this<ClusterSnapshot> {
   void Take(OnTaken then, const Turn& turn);
   // A page may be empty. It ends before `until_slot` at the latest.
   // REQUIRES: it is taken, slot() < until_slot <= kSlots, and no page is being read
-  void ReadPage(uint32_t entries_max, uint32_t until_slot, OnPage then, const Turn& turn);
+  void ReadPage(uint32_t entries_max, uint32_t until_slot, bool omits_bodies, OnPage then,
+                const Turn& turn);
+  // The whole records of the first few of these keys, and of no others. It does not move slot().
+  // REQUIRES: it is taken, no page is being read, and these are ascending record keys, at least one
+  void ReadKeys(std::vector<std::string> keys, OnPage then, const Turn& turn);
   // The slots before this one are not wanted any more.
   void SkipTo(uint16_t slot);
   // Two snapshots with the same digest of a slot have the same records there. 0: it has none, or is
@@ -89,8 +98,11 @@ class ClusterSnapshot : public std::enable_shared_from_this<ClusterSnapshot> {
   // The slot before which the next page ends. It may add to the nodes that are asked for it.
   uint32_t PlanPage(uint32_t entries_max, uint32_t until_slot, PeerList* asked) const;
   std::optional<uint64_t> DigestAt(Peer peer, uint16_t slot) const;
-  absl::StatusOr<RecordsByKey> MergePages(const PeerList& asked, Answers& answers,
+  absl::StatusOr<SnapshotPage> FinishPage(const PeerList& asked, Answers& answers,
                                           std::string until, const Turn& turn);
+  absl::StatusOr<SnapshotPage> MergePages(const PeerList& asked, Answers& answers,
+                                          const std::string& from, std::string* until,
+                                          const Turn& turn);
 
   SnapshotRounds& rounds_;
   const Rules& rules_;

@@ -82,15 +82,21 @@ SnapshotTell HeldSnapshots::Read(const SnapshotRead& read) const {
   }
   const size_t bytes_max = std::clamp(read.entries_max * kSnapshotBytesPerEntry, kSnapshotPageBytes,
                                       kSnapshotPageBytesMax);
-  const ScanRequest range{static_cast<Column>(read.column), read.from, read.until,
-                          std::max(read.entries_max, 1u), bytes_max};
+  const bool omits_bodies = read.column == SnapshotRead::kHeaders;
+  const ScanRequest range{
+      .column = omits_bodies ? Column::kRecords : static_cast<Column>(read.column),
+      .from = read.from,
+      .until = read.until,
+      .entries_max = std::max(read.entries_max, 1u),
+      .bytes_max = bytes_max,
+      .omits_bodies = omits_bodies};
   std::optional<Page> page = read.keys.empty() ? store_.ScanSnapshot(read.snapshot, range)
                                                : ReadSnapshotKeys(store_, read);
   if (!page.has_value()) return {read.id, false};
   SnapshotTell tell{read.id, true, {}, std::move(page->next)};
   tell.items.reserve(page->size());
   for (auto& [key, value] : *page) {
-    if (range.column == Column::kRecords)
+    if (range.column == Column::kRecords && !omits_bodies)
       value.erase(0, value.size() - WithoutHeader(value).size());
     tell.items.push_back({std::move(key), std::move(value)});
   }

@@ -120,9 +120,9 @@ constexpr SessionCommand kSnapshotCommands[] = {
              .since = "0.2.0",
              .group = "server",
              .complexity = "O(count)",
-             .arguments =
-                 "action=BEGIN|NEXT|INDEXES|DONE [PARTIAL] [count:integer] [slots={from:integer "
-                 "until:integer}] [unix-time:integer]",
+             .arguments = "action=BEGIN|NEXT|HEADERS|BODIES|INDEXES|DONE [PARTIAL] [count:integer] "
+                          "[slots={from:integer "
+                          "until:integer}] [unix-time:integer]",
              .tips = "nondeterministic_output"},
      .run = SnapshotAtSession,
      .at_node = SnapshotAtNode},

@@ -98,7 +98,10 @@ bool HasValidFields(const StampTell& m) {
          });
 }
 
-bool HasValidFields(const SnapshotRead& m) { return m.column <= static_cast<int>(Column::kMeta); }
+bool HasValidFields(const SnapshotRead& m) {
+  return m.column <= static_cast<int>(Column::kMeta) ||
+         (m.column == SnapshotRead::kHeaders && m.keys.empty());
+}
 bool HasValidFields(const Verdict& m) { return IsRecordKey(m.decision); }
 bool HasValidFields(const UseAsk& m) { return std::ranges::all_of(m.keys, IsRecordKey); }
 bool HasValidFields(const Filled& m) { return IsRecordKeyOrEmpty(m.displaced); }

@@ -6,6 +6,7 @@ import time
 from collections.abc import Callable, Iterator
 
 from kindred import Cluster, Server, info, wait_until
+from snapshots import address, succeeds
 
 
 def read_bytes(server: Server) -> int:
@@ -49,6 +50,13 @@ def small_jobs(cluster: Cluster, small_keys: int, quiet_s: float) -> Iterator[tu
     yield "counting the data for `maxmemory`", cost()
     assert send(first, [("ft.create", "index", "schema", "n", "numeric")]) == ["OK"]
     yield "building a search index", cost()
+
+    backup = ("backup", address(first), f"{first.directory}.backups")
+    succeeds(*backup)
+    assert set(send(first, [("with", "w", "all", "set", key, 2) for key in keys])) == {"OK"}
+    cost()
+    assert "incremental" in succeeds(*backup)
+    yield "an incremental backup after the small keys have changed", cost()
 
     away.stop()
     assert set(send(first, [("del", key) for key in keys])) == {1}

@@ -8,6 +8,7 @@ from kindred import Cluster, info, run, wait_until
 from outages import field, finalized, tool
 from released_data import give_released_data
 from small_jobs import read_bytes, read_until_quiet, send, small_jobs
+from snapshots import address, succeeds
 
 OPTIONS = ("--cache-bytes", "32mb", "--vnodes", 16)
 KEYS = range(1000)
@@ -43,6 +44,26 @@ def test_exists_ttl_and_type_read_no_values_and_maxmemory_needs_no_count(directo
     assert send(server, [("ttl", 6), ("expiretime", 7), ("type", "json")]) == [-1, 1 << 33, "ReJSON-RL"]
     assert read_bytes(server) - before < DATA_BYTES / 5
     assert set(send(server, [("get", key) for key in KEYS])) == {VALUE}
+
+
+def test_an_incremental_backup_reads_only_the_large_values_that_have_changed(directory):
+    server = loaded(cluster := Cluster(directory, 1, OPTIONS))[0]
+    backup = ("backup", address(server), f"{directory}/backups")
+    send(server, [("set", "grows", 1), ("rpush", "list", VALUE, VALUE)])
+    succeeds(*backup)
+    for turn in range(2):
+        send(server, [("append", 1, "more"), ("setrange", 2, 9, turn), ("set", 3 + turn, "small"),
+                      ("del", 5 + turn), ("expireat", 7, (1 << 33) + turn), ("append", "grows", VALUE),
+                      ("lset", "list", turn, VALUE[::-1]), ("rename", 8 + turn, 10),
+                      *(("set", key, os.urandom(3000)) for key in range(500, 900))])
+        before = read_until_quiet(cluster, 0.2)
+        assert "incremental" in succeeds(*backup)
+        assert read_bytes(server) - before < DATA_BYTES / 5
+    reads = [("lrange", "list", 0, -1), ("expiretime", 7), *(("get", key) for key in ("grows", *KEYS))]
+    expected = send(server, reads)
+    send(server, [("flushall",)])
+    succeeds("restore", backup[2], address(server))
+    assert send(server, reads) == expected
 
 
 def test_kills_and_writes_during_the_migration_lose_nothing(directory):
