@@ -135,7 +135,7 @@ constexpr SessionCommand kSnapshotCommands[] = {
              .since = "0.2.0",
              .group = "server",
              .complexity = "O(count)",
-             .arguments = "action=BEGIN|NEXT|INDEXES|DONE|RESTORED|HISTORY [PARTIAL] "
+             .arguments = "action=BEGIN|NEXT|HEADERS|BODIES|INDEXES|DONE|RESTORED|HISTORY [PARTIAL] "
                           "[count:integer] [slots={from:integer "
                           "until:integer}] [unix-time:integer] [checksum]",
              .tips = "nondeterministic_output"},
