@@ -143,6 +143,7 @@ bench: deps-build-test  ## Compare speed with Redis, or PEER=path/to/server, and
 	$(build) --target kindred kindred_load plain_store vector_load
 	PEER="$(PEER)" KVROCKS="$(KVROCKS)" tests/bench/compare.py $(BENCH)
 	$(if $(BENCH),,PEER="$(PEER)" tests/bench/transfers.py)
+	$(if $(BENCH),,PEER="$(PEER)" tests/bench/export_lag.py)
 	$(if $(BENCH),,KVROCKS="$(KVROCKS)" tests/bench/search.py)
 
 asan tsan: deps-build-package-test

@@ -98,6 +98,7 @@ kindred_layer(app/files base)
 kindred_layer(app/s3 files system tools)
 kindred_layer(app/import families rdb s3)
 kindred_layer(app/follow import)
+kindred_layer(app/mirror follow)
 
 # What comes from outside, and the lowest folder that may know it.
 kindred_libraries(base fmt::fmt PkgConfig::xxhash absl::flat_hash_map absl::flat_hash_set
@@ -167,7 +168,7 @@ if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/main.cc)
   add_dependencies(kindred build_commit)
   kindred_use_precompiled_headers(kindred_headers kindred)
   kindred_optimize_less(kindred)
-  target_link_libraries(kindred PRIVATE kindred_follow kindred_process kindred_recover kindred_tools)
+  target_link_libraries(kindred PRIVATE kindred_mirror kindred_process kindred_recover kindred_tools)
   target_compile_definitions(kindred PRIVATE KINDRED_VERSION="${PROJECT_VERSION}")
   set_target_properties(kindred PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
   if(NOT KINDRED_SANITIZER)

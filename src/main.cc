@@ -18,6 +18,7 @@
 #include "follow/live_import.h"
 #include "follow/redis_url.h"
 #include "import/import_file.h"
+#include "mirror/live_export.h"
 #include "process/build_commit.h"
 #include "process/run_server.h"
 #include "recover/recover.h"
@@ -135,6 +136,66 @@ void AddRateOption(CLI::App* app, uint64_t* bytes_per_s) {
       ->type_name("BYTES");
 }
 
+// `role` is "source" or "target".
+void AddUrlTlsOptions(CLI::App* app, std::string_view role, const char* group, TlsOptions& tls) {
+  for (const auto& [name, value] : {std::pair{"cacert", &tls.cacert},
+                                    {"cert", &tls.cert},
+                                    {"key", &tls.key},
+                                    {"sni", &tls.sni}}) {
+    const std::string type = value == &tls.sni ? "HOST" : "FILE";
+    app->add_option(fmt::format("--{}-{}", role, name), *value,
+                    fmt::format("Like --{}, for a rediss:// {}", name, role))
+        ->option_text(type)
+        ->type_name(type)
+        ->group(group);
+  }
+  app->add_flag(fmt::format("--{}-insecure", role), tls.insecure,
+                fmt::format("Like --insecure, for a rediss:// {}", role))
+      ->group(group);
+}
+
+// For a command that was given a file: prints an error if it also has an option of `group`.
+bool RefusesUrlOptions(const CLI::App& app, std::string_view role, const char* group) {
+  for (const CLI::Option* option : app.get_options()) {
+    if (option->get_group() != group || option->empty()) continue;
+    fmt::print(stderr, "kindred: {} needs a {} that begins with redis:// or rediss://\n",
+               option->get_name(), role);
+    return true;
+  }
+  return false;
+}
+
+constexpr const char* kLiveExportGroup = "To a running Redis";
+
+void AddLiveExportOptions(CLI::App* app, LiveExportOptions* options) {
+  const auto flag = [app](const std::string& name, bool& value, const std::string& text) {
+    app->add_flag(name, value, text)->group(kLiveExportGroup);
+  };
+  flag("--follow", options->follow,
+       "Keep it up to date; stop the cluster's clients, then press Ctrl-C to finish");
+  flag("--verify", options->verify,
+       "Only compare both sides; with --follow or --replace, after the last copy");
+  flag("--replace", options->replace, "Delete all its keys and functions first");
+  flag("--skip-unknown", options->skip_unknown, "Finish without what it cannot hold");
+  AddUrlTlsOptions(app, "target", kLiveExportGroup, options->target_tls);
+}
+
+int Export(const CLI::App& app, const BackupOptions& options, const TlsOptions& tls,
+           LiveExportOptions live) {
+  if (!IsRedisUrl(options.path))
+    return RefusesUrlOptions(app, "target", kLiveExportGroup) ? 1 : RunExport(options, tls);
+  for (const char* name : {"--redis", "--backup", "--partial"}) {
+    if (app.count(name) == 0) continue;
+    fmt::print(stderr, "kindred: {} is only for an export to a file\n", name);
+    return 1;
+  }
+  live.address = options.address;
+  live.source = {options.user, tls};
+  live.url = options.path;
+  live.bytes_per_s = options.bytes_per_s;
+  return RunLiveExport(live);
+}
+
 constexpr const char* kLiveImportGroup = "From a running Redis";
 
 void AddLiveImportOptions(CLI::App* app, LiveImportOptions* options) {
@@ -150,29 +211,12 @@ void AddLiveImportOptions(CLI::App* app, LiveImportOptions* options) {
        "Finish an interrupted --follow whose source is gone, and keep what was copied");
   flag("--scan", options->scan, "Use SCAN and DUMP, and do not try PSYNC");
   app->get_option("--replace")->needs("--follow");
-  TlsOptions& tls = options->source_tls;
-  for (const auto& [name, value] : {std::pair{"cacert", &tls.cacert},
-                                    {"cert", &tls.cert},
-                                    {"key", &tls.key},
-                                    {"sni", &tls.sni}}) {
-    const std::string type = value == &tls.sni ? "HOST" : "FILE";
-    app->add_option(fmt::format("--source-{}", name), *value,
-                    fmt::format("Like --{}, for a rediss:// source", name))
-        ->option_text(type)
-        ->type_name(type)
-        ->group(kLiveImportGroup);
-  }
-  flag("--source-insecure", tls.insecure, "Like --insecure, for a rediss:// source");
+  AddUrlTlsOptions(app, "source", kLiveImportGroup, options->source_tls);
 }
 
 int Import(const CLI::App& app, const LiveImportOptions& options) {
   if (IsRedisUrl(options.source)) return RunLiveImport(options);
-  for (const CLI::Option* option : app.get_options()) {
-    if (option->get_group() != kLiveImportGroup || option->empty()) continue;
-    fmt::print(stderr, "kindred: {} needs a source that begins with redis:// or rediss://\n",
-               option->get_name());
-    return 1;
-  }
+  if (RefusesUrlOptions(app, "source", kLiveImportGroup)) return 1;
   return RunImportFile(options, options.target_tls);
 }
 
@@ -378,11 +422,13 @@ Backups AddBackups(CLI::App* app, BackupOptions* options, TlsOptions* tls) {
   argument(restore, "address", &options->address, "HOST:PORT", "The standalone port of any node");
   AddRestoreOptions(restore, options);
 
-  CLI::App* rdb =
-      app->add_subcommand("export", "Write all keys and functions into an RDB file for Redis");
+  CLI::App* rdb = app->add_subcommand(
+      "export", "Write all keys and functions into an RDB file or a running Redis");
   argument(rdb, "source", &options->address, "HOST:PORT",
            "Any client port of any node, a backup folder, or s3://BUCKET/PREFIX");
-  argument(rdb, "file", &options->path, "FILE", "The RDB file, or s3://BUCKET/PATH");
+  argument(rdb, "file", &options->path, "FILE",
+           "The RDB file, s3://BUCKET/PATH, or redis[s]://[[USER]:PASSWORD@]HOST[:PORT]")
+      ->option_text("FILE|URL");
   rdb->add_option(
          "--redis", options->redis_version,
          "The oldest Redis that has to load it; 7.4 keeps the expiry of hash fields, and 8.8 "
@@ -510,6 +556,8 @@ int Main(int argc, char** argv) {
 
   BackupOptions backup_options;
   const Backups backups = AddBackups(&app, &backup_options, &connection.tls);
+  LiveExportOptions export_options;
+  AddLiveExportOptions(backups.rdb, &export_options);
   JoinOptions join_options;
   const Joins joins = AddJoins(&app, &join_options, &connection);
   const Changes changes = AddChanges(&app, &connection);
@@ -528,7 +576,7 @@ int Main(int argc, char** argv) {
   }
   if (*backups.backup) return RunBackup(backup_options, connection.tls);
   if (*backups.restore) return RunRestore(backup_options, connection.tls);
-  if (*backups.rdb) return RunExport(backup_options, connection.tls);
+  if (*backups.rdb) return Export(*backups.rdb, backup_options, connection.tls, export_options);
   if (*status) return RunStatus(address, as_json, connection);
   if (*hot) return RunHot(address, hot_keys, connection);
   if (*repair) return RunRepair(address, is_deep, connection);

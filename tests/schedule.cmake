@@ -9,7 +9,7 @@ set(KINDRED_SIDE_BY_SIDE
   redis_compat_node_1 redis_compat_reference redis_compat_running
   disasters tls blocking remove_dead roster sites succession clock forgetting expired_events
   colocation watch repair scripts unblocking
-  outage founding import live_import live_import_sources local join acl metrics
+  outage founding import live_export live_import live_import_sources local join acl metrics
   collection_conflicts reclaim rest undecodable disk_faults export sentinel majority gossip
   json_and_bloom search_twin search_cluster search_definitions redis_compat_search s3 migrate valkey_server_commands
   s3_providers restore
@@ -20,7 +20,7 @@ set(KINDRED_SIDE_BY_SIDE
 # These are left to `make test-long`: a whole test, or with test:pattern the cases whose names match.
 # Every feature keeps a case with real processes in `make test`.
 set(KINDRED_LONG
-  bench_quick bench_quick_large bench_quick_transfers bench_quick_search fuzz_search_query
+  bench_quick bench_quick_large bench_quick_transfers bench_quick_export bench_quick_search fuzz_search_query
   gigabytes large_cluster memory service
   json_and_bloom_peers minio newer_commands sim_large_cluster sim_third_node
   redis_compat_node_2 redis_compat_node_3 redis_compat_killed
@@ -52,6 +52,7 @@ set(KINDRED_LONG
   import:*outlasts_a_lost_majority*
   large_groups:*sorted_set*
   large_values:*small_commands_go_on
+  live_export:*kills_of_all*,*that_hangs,*lag_grows*,*to_redis_8,*to_valkey_9
   live_import:*whatever_breaks,*slow_copy*,*during_the_lag,*failover_and_a_resharding
   live_import_sources:*from_redis_8,*from_valkey_9
   long_commands:*a_million*,*and_a_crash

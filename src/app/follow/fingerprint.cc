@@ -215,12 +215,12 @@ class KeyWalk {
   std::vector<Question>& questions_;
 };
 
+}  // namespace
+
 bool SaysKeyHasChanged(std::string_view error) {
   return error.starts_with("WRONGTYPE") || error.starts_with("NOGROUP") ||
          error.starts_with("ERR no such key") || error.starts_with("ERR not found");
 }
-
-}  // namespace
 
 absl::StatusOr<std::vector<KeyFingerprint>> FingerprintKeys(RetryingClient& server, int64_t db,
                                                             std::span<const std::string> keys,

@@ -32,6 +32,9 @@ absl::StatusOr<std::vector<KeyFingerprint>> FingerprintKeys(RetryingClient& serv
                                                             std::span<const std::string> keys,
                                                             ExpiryDetail detail);
 
+// Whether the error of a read means that the key was deleted or replaced since an earlier read.
+bool SaysKeyHasChanged(std::string_view error);
+
 }  // namespace kindred
 
 #endif  // KINDRED_FOLLOW_FINGERPRINT_H_

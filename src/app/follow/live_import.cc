@@ -1,15 +1,13 @@
 #include "follow/live_import.h"
 
 #include <algorithm>
-#include <atomic>
-#include <csignal>
-#include <cstdlib>
 #include <utility>
 
 #include "fmt/format.h"
 #include "follow/import_state.h"
 #include "follow/release.h"
 #include "follow/source_identity.h"
+#include "follow/stop_requests.h"
 #include "follow/supervisor.h"
 #include "follow/verify.h"
 #include "tools/interrupt.h"
@@ -24,18 +22,6 @@ constexpr std::chrono::milliseconds kReshardingPause(2000);
 constexpr std::string_view kPausedAdvice =
     "The import is paused, and nothing expires in the target. Run the same command to resume "
     "it, or add --finish to keep the target as it is.";
-
-// Ctrl-C counts once. SIGTERM counts twice, so that it never switches over.
-std::atomic<int> stop_requests{0};
-
-void CountStopRequests() {
-  std::signal(SIGPIPE, SIG_IGN);
-  for (const int number : {SIGINT, SIGTERM}) {
-    std::signal(number, [](int which) {
-      if (stop_requests.fetch_add(which == SIGINT ? 1 : 2) >= 2) std::_Exit(kInterrupted);
-    });
-  }
-}
 
 // The checkpoints need majorities, whatever the node's defaults are.
 absl::StatusOr<RedisClient> ConnectWithQuorum(const HostAndPort& address,
@@ -66,7 +52,7 @@ class LiveImport {
       : options_(options),
         source_(source),
         reporter_(reporter),
-        is_interrupted_([this] { return stop_requests > heeded_requests_; }),
+        is_interrupted_([this] { return StopRequests() > heeded_requests_; }),
         target_(connect_target, is_interrupted_, kPatient) {
     settings_.scans = options.scan;
     settings_.skip_unknown = options.skip_unknown;
@@ -164,7 +150,7 @@ class LiveImport {
     if (options_.follow) {
       reporter_.Say("following; to switch over, stop all writes to the source and press Ctrl-C");
       status = supervisor.WaitUntilEnded(is_interrupted_);
-      if (!absl::IsCancelled(status) || stop_requests > 1) return status;
+      if (!absl::IsCancelled(status) || StopRequests() > 1) return status;
       heeded_requests_ = 1;
       reporter_.Say("applying the last writes; another Ctrl-C pauses the import");
     }
@@ -219,7 +205,7 @@ class LiveImport {
   const LiveImportOptions& options_;
   RedisSource& source_;
   Reporter& reporter_;
-  int heeded_requests_ = 0;  // of stop_requests: the one that asked for the switch-over
+  int heeded_requests_ = 0;  // of StopRequests: the one that asked for the switch-over
   const IsCancelled is_interrupted_;
   RetryingClient target_;
   ShardSettings settings_;
@@ -227,16 +213,9 @@ class LiveImport {
 };
 
 absl::Status ImportLive(const LiveImportOptions& options, Reporter& reporter) {
-  auto url = ParseRedisUrl(options.source);
-  if (!url.ok()) return url.status();
-  const char* password = std::getenv(kSourcePasswordVariable);
-  if (password != nullptr && url->credentials.password.empty())
-    url->credentials.password = password;
   TlsOptions tls = options.source_tls;
-  tls.tls = url->tls;
-  if (!tls.tls && (tls.insecure || !(tls.cacert + tls.cert + tls.key + tls.sni).empty())) {
-    return absl::InvalidArgumentError("the TLS options of the source need a rediss:// URL");
-  }
+  const auto url = ResolveRedisUrl(options.source, "source", kSourcePasswordVariable, &tls);
+  if (!url.ok()) return url.status();
   RedisSource source(*url, tls);
 
   if (IsRedisUrl(options.address))

@@ -84,17 +84,30 @@ absl::Status RetryWhileUnavailable(const IsCancelled& is_cancelled,
   return absl::CancelledError("interrupted");
 }
 
+std::vector<CommandWords> ForEachKey(const CommandWords& command,
+                                     std::span<const std::string> keys) {
+  std::vector<CommandWords> commands(keys.size(), command);
+  for (size_t i = 0; i < keys.size(); ++i) commands[i].push_back(keys[i]);
+  return commands;
+}
+
+absl::StatusOr<std::vector<std::string>> ScanPage(RetryingClient& client, int64_t db,
+                                                  std::string* cursor) {
+  const auto page = client.Ask(db, {"SCAN", *cursor, "COUNT", "500"});
+  if (!page.ok()) return page.status();
+  *cursor = StringIn(ElementAt(**page, 0));
+  if (cursor->empty()) return absl::DataLossError("a reply to SCAN has no cursor");
+  std::vector<std::string> keys;
+  for (const redisReply* key : ElementsIn(ElementAt(**page, 1))) keys.emplace_back(StringIn(*key));
+  return keys;
+}
+
 absl::Status ScanDatabase(RetryingClient& client, int64_t db, const OnScannedKeys& on_keys) {
   std::string cursor = "0";
   do {
-    const auto page = client.Ask(db, {"SCAN", cursor, "COUNT", "500"});
-    if (!page.ok()) return page.status();
-    cursor = StringIn(ElementAt(**page, 0));
-    if (cursor.empty()) return absl::DataLossError("a reply to SCAN has no cursor");
-    std::vector<std::string> keys;
-    for (const redisReply* key : ElementsIn(ElementAt(**page, 1)))
-      keys.emplace_back(StringIn(*key));
-    if (absl::Status status = on_keys(keys); !status.ok()) return status;
+    auto keys = ScanPage(client, db, &cursor);
+    if (!keys.ok()) return keys.status();
+    if (absl::Status status = on_keys(*keys); !status.ok()) return status;
   } while (cursor != "0");
   return absl::OkStatus();
 }

@@ -1,8 +1,8 @@
 #ifndef KINDRED_FOLLOW_PIPELINE_H_
 #define KINDRED_FOLLOW_PIPELINE_H_
 
-// Pipelines of commands whose replies are needed, for the source or the target of an import. One
-// thread.
+// Pipelines of commands whose replies are needed, for the source or the target of an import or an
+// export. One thread.
 //
 // Throughout this folder, an Unavailable error is one that may pass: a broken link, or a reply such
 // as NOQUORUM or LOADING.
@@ -47,6 +47,14 @@ absl::Status RetryWhileUnavailable(const IsCancelled& is_cancelled,
                                    const std::function<absl::Status()>& attempt);
 
 inline constexpr auto kPatient = RetryingClient::RetryPolicy::kPatient;
+
+// The command once for each key, with that as its last word.
+std::vector<CommandWords> ForEachKey(const CommandWords& command,
+                                     std::span<const std::string> keys);
+
+// Advances `cursor`, which is "0" at the start and at the end.
+absl::StatusOr<std::vector<std::string>> ScanPage(RetryingClient& client, int64_t db,
+                                                  std::string* cursor);
 
 // All keys of a database, a page at a time. `on_keys` may use the client.
 using OnScannedKeys = std::function<absl::Status(std::vector<std::string>& keys)>;

@@ -1,8 +1,11 @@
 #include "follow/redis_url.h"
 
 #include <charconv>
+#include <cstdlib>
 #include <optional>
 #include <string>
+
+#include "absl/strings/str_replace.h"
 
 namespace kindred {
 namespace {
@@ -24,7 +27,7 @@ std::optional<std::string> DecodeUserInfo(std::string_view text) {
 
 absl::Status BadUrl() {
   return absl::InvalidArgumentError(
-      "the source must have the form redis://[[USER]:PASSWORD@]HOST[:PORT], without a database, "
+      "must have the form redis://[[USER]:PASSWORD@]HOST[:PORT], without a database, "
       "and with %25 for a % in the password");
 }
 
@@ -57,6 +60,27 @@ absl::StatusOr<RedisUrl> ParseRedisUrl(std::string_view text) {
   if (!address.ok()) return BadUrl();
   url.address = *address;
   return url;
+}
+
+absl::StatusOr<RedisUrl> ResolveRedisUrl(std::string_view text, const std::string& role,
+                                         const char* password_variable, TlsOptions* tls) {
+  auto url = ParseRedisUrl(text);
+  if (!url.ok())
+    return absl::InvalidArgumentError("the " + role + " " + std::string(url.status().message()));
+  const char* password = std::getenv(password_variable);
+  if (password != nullptr && url->credentials.password.empty())
+    url->credentials.password = password;
+  tls->tls = url->tls;
+  if (!tls->tls && (tls->insecure || !(tls->cacert + tls->cert + tls->key + tls->sni).empty()))
+    return absl::InvalidArgumentError("the TLS options of the " + role + " need a rediss:// URL");
+  return url;
+}
+
+absl::Status WithUrlOptions(const absl::Status& error, const std::string& role) {
+  const std::string prefix = " --" + role + "-";
+  return {error.code(), absl::StrReplaceAll(error.message(), {{"say --tls", "use rediss://"},
+                                                              {"leave out --tls", "use redis://"},
+                                                              {" --", prefix}})};
 }
 
 }  // namespace kindred

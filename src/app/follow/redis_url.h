@@ -5,8 +5,9 @@
 //
 //   ("redis" | "rediss") "://" [[USER ":"] PASSWORD "@"] HOST [":" PORT] ["/" ["0"]]
 //
-// The user and the password are percent-encoded. Pure functions.
+// The user and the password are percent-encoded. Any thread.
 
+#include <string>
 #include <string_view>
 
 #include "absl/status/statusor.h"
@@ -22,8 +23,16 @@ struct RedisUrl {
 
 bool IsRedisUrl(std::string_view text);
 
-// An error never repeats the text, which may hold a password.
+// An error lacks its subject, and never repeats the text, which may hold a password.
 absl::StatusOr<RedisUrl> ParseRedisUrl(std::string_view text);
+
+// The same for the "source" or "target" of a command. A missing password is taken from the
+// environment, and `tls` is turned on or off.
+absl::StatusOr<RedisUrl> ResolveRedisUrl(std::string_view text, const std::string& role,
+                                         const char* password_variable, TlsOptions* tls);
+
+// The advice in a client's error names the TLS options of a node. This names those of the URL.
+absl::Status WithUrlOptions(const absl::Status& error, const std::string& role);
 
 }  // namespace kindred
 

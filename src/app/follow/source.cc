@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/str_replace.h"
 #include "base/hash.h"
 #include "base/number.h"
 #include "fmt/format.h"
@@ -23,13 +22,6 @@ bool IsSameAddress(const HostAndPort& a, const HostAndPort& b) {
 HostAndPort AddressIn(const redisReply& node, const HostAndPort& asked) {
   const std::string host(StringIn(ElementAt(node, 0)));
   return {host.empty() ? asked.host : host, static_cast<int>(ElementAt(node, 1).integer)};
-}
-
-// The client's advice names the options of the target.
-absl::Status WithSourceOptions(const absl::Status& error) {
-  return {error.code(), absl::StrReplaceAll(error.message(), {{"say --tls", "use rediss://"},
-                                                              {"leave out --tls", "use redis://"},
-                                                              {" --", " --source-"}})};
 }
 
 }  // namespace
@@ -110,7 +102,7 @@ absl::StatusOr<SourceMasters> RedisSource::Survey() {
     std::rotate(nodes_.begin(), nodes_.begin() + 1, nodes_.end());
     masters = SurveyAt(nodes_.front());
   }
-  if (!masters.ok()) return WithSourceOptions(masters.status());
+  if (!masters.ok()) return WithUrlOptions(masters.status(), "source");
   return masters;
 }
 

@@ -1,32 +1,15 @@
 #include "follow/verify.h"
 
 #include <deque>
-#include <map>
 #include <utility>
 
-#include "base/quoted.h"
 #include "fmt/format.h"
-#include "follow/fingerprint.h"
+#include "follow/differences.h"
 #include "follow/import_state.h"
 #include "follow/scan_copy.h"
-#include "tools/rate_limiter.h"
 
 namespace kindred {
 namespace {
-
-constexpr int64_t kDifferencesShown = 20;
-constexpr int kRereads = 2;
-constexpr std::chrono::milliseconds kRereadPause(100);
-
-// Empty: there is none.
-std::string_view DifferenceOf(const KeyFingerprint& source, const KeyFingerprint& target) {
-  if (source.type != target.type) {
-    if (source.type == "none") return "is only in the target";
-    return target.type == "none" ? "is missing in the target" : "has another type";
-  }
-  if (source.content != target.content) return "has another value";
-  return source.expiry_ms != target.expiry_ms ? "has another expiry time" : "";
-}
 
 absl::StatusOr<ExpiryDetail> ExpiryDetailOf(RetryingClient& master, RetryingClient& target) {
   const auto state = ReadImportState(target);
@@ -49,7 +32,10 @@ class SideBySide {
         settings_(settings),
         reporter_(reporter),
         target_(settings.connect_target, settings.is_cancelled, kPatient),
-        limiter_(settings.bytes_per_s) {
+        differences_(target_, reporter, settings.bytes_per_s, settings.is_cancelled,
+                     [&settings](int64_t, const std::string&, std::string_view type) {
+                       return settings.skip_unknown && !IsTypeOfKindred(type);
+                     }) {
     for (const SourceMaster& master : masters) {
       clients_.emplace_back([&source, &master] { return source.Connect(master.address); },
                             settings.is_cancelled, kPatient);
@@ -69,30 +55,22 @@ class SideBySide {
           ScanUnlessEmpty(target_, db, [&](const auto& keys) { return FindExtraKeys(db, keys); });
     }
     if (!status.ok()) return status;
-    if (listed_ == 0 && compared_ > 0)
+    if (listed_ == 0 && differences_.compared() > 0)
       reporter_.Say("the target is empty: by itself, --verify imports nothing");
-    if (differences_ > 0)
-      return absl::FailedPreconditionError(fmt::format(
-          "the two sides differ; keys compared: {}, differences: {}", compared_, differences_));
-    reporter_.Say(fmt::format("verified: both sides are equal; keys compared: {}", compared_));
-    return absl::OkStatus();
+    return differences_.Conclude();
   }
 
  private:
   absl::Status CompareFunctions() {
-    std::map<std::string, std::pair<std::string, std::string>> codes;
+    Differences::Libraries codes;
     for (RetryingClient& master : clients_) {
       const auto libraries = FunctionLibraries(master);
       if (!libraries.ok()) return libraries.status();
-      for (const auto& [name, code] : *libraries) codes[name].first = code;
+      for (const auto& [name, code] : *libraries) codes[name] = code;
     }
     const auto libraries = FunctionLibraries(target_);
     if (!libraries.ok()) return libraries.status();
-    for (const auto& [name, code] : *libraries) codes[name].second = code;
-    for (const auto& [name, both] : codes) {
-      if (both.first != both.second)
-        Report(fmt::format("the function library {} differs", Quoted(name)));
-    }
+    differences_.CompareLibraries(codes, *libraries);
     return absl::OkStatus();
   }
 
@@ -103,37 +81,10 @@ class SideBySide {
     if (!databases.ok()) return databases.status();
     for (const int64_t db : *databases) {
       absl::Status status = ScanDatabase(master, db, [&](std::vector<std::string>& keys) {
-        compared_ += std::ssize(keys);
         ShowProgress();
-        return CompareKeys(master, db, std::move(keys), *detail);
+        return differences_.CompareKeys(master, db, std::move(keys), *detail);
       });
       if (!status.ok()) return status;
-    }
-    return absl::OkStatus();
-  }
-
-  absl::Status CompareKeys(RetryingClient& master, int64_t db, std::vector<std::string> keys,
-                           ExpiryDetail detail) {
-    for (int rereads = 0; !keys.empty(); ++rereads) {
-      if (rereads > 0) PauseBeforeReread();
-      const auto theirs = FingerprintKeys(master, db, keys, detail);
-      if (!theirs.ok()) return theirs.status();
-      const auto ours = FingerprintKeys(target_, db, keys, detail);
-      if (!ours.ok()) return ours.status();
-      std::vector<std::string> differing;
-      for (size_t i = 0; i < keys.size(); ++i) {
-        const KeyFingerprint& wanted = (*theirs)[i];
-        limiter_.Wait(keys[i].size() + wanted.bytes, settings_.is_cancelled);
-        const std::string_view difference = DifferenceOf(wanted, (*ours)[i]);
-        if (difference.empty() || (settings_.skip_unknown && !IsTypeOfKindred(wanted.type)))
-          continue;
-        if (rereads < kRereads) {
-          differing.push_back(std::move(keys[i]));
-        } else {
-          ReportKey(db, keys[i], difference);
-        }
-      }
-      keys = std::move(differing);
     }
     return absl::OkStatus();
   }
@@ -144,32 +95,15 @@ class SideBySide {
     for (size_t i = 0; i < masters_.size(); ++i) {
       const auto extra = KeysMissingAt(clients_[i], masters_[i].slots, db, keys);
       if (!extra.ok()) return extra.status();
-      if (extra->empty()) continue;
-      PauseBeforeReread();
-      std::vector<CommandWords> questions;
-      for (const std::string& key : *extra) questions.push_back({"EXISTS", key});
-      const auto exists = target_.Run(db, questions);
-      if (!exists.ok()) return exists.status();
-      for (size_t k = 0; k < extra->size(); ++k) {
-        if ((*exists)[k]->integer != 0) ReportKey(db, (*extra)[k], "is only in the target");
-      }
+      if (absl::Status status = differences_.CheckExtraKeys(db, *extra); !status.ok())
+        return status;
     }
     return absl::OkStatus();
   }
 
-  void PauseBeforeReread() const {
-    if (differences_ < kDifferencesShown)
-      SleepUnlessCancelled(kRereadPause, settings_.is_cancelled);
-  }
   void ShowProgress() {
-    reporter_.ShowProgress(compared_ + listed_, 2 * source_keys_,
-                           fmt::format("{} keys compared", compared_));
-  }
-  void ReportKey(int64_t db, std::string_view key, std::string_view difference) {
-    Report(fmt::format("the key {} of database {} {}", Quoted(key), db, difference));
-  }
-  void Report(const std::string& difference) {
-    if (++differences_ <= kDifferencesShown) reporter_.Say(difference);
+    reporter_.ShowProgress(differences_.compared() + listed_, 2 * source_keys_,
+                           fmt::format("{} keys compared", differences_.compared()));
   }
 
   const SourceMasters& masters_;
@@ -177,11 +111,9 @@ class SideBySide {
   Reporter& reporter_;
   std::deque<RetryingClient> clients_;  // of masters_
   RetryingClient target_;
-  RateLimiter limiter_;
+  Differences differences_;
   int64_t source_keys_ = 0;
-  int64_t compared_ = 0;  // keys of the source
-  int64_t listed_ = 0;    // keys of the target
-  int64_t differences_ = 0;
+  int64_t listed_ = 0;  // keys of the target
 };
 
 }  // namespace

@@ -2,8 +2,7 @@
 #define KINDRED_FOLLOW_VERIFY_H_
 
 // Compares a Redis with a Kindred: the keys of each side, their types, values and expiry times, and
-// the functions. It changes nothing. A key that differs is read again, since it may have expired or
-// been written between the two reads. The main thread.
+// the functions. It changes nothing. The main thread.
 
 #include "absl/status/status.h"
 #include "follow/reporter.h"

@@ -1,5 +1,5 @@
-"""For the tests of imports from a Redis: the running command, links that break, a writing client,
-and a comparison that does not depend on --verify."""
+"""For the tests of imports from a Redis and exports to one: the running command, links that break,
+a writing client, and a comparison that does not depend on --verify."""
 
 import contextlib
 import os
@@ -70,21 +70,24 @@ def assert_equal(directory, target, *sources):
                            if wanted.get(key) != got.get(key)][:10]
 
 
-class Import(Server):
-    """A running `kindred import`. `source` is a URL or has a port, as `target` has."""
+def url_of(redis):
+    return redis if isinstance(redis, str) else f"redis://127.0.0.1:{redis.port}"
 
-    def __init__(self, directory, source, target, *options):
-        url = source if isinstance(source, str) else f"redis://127.0.0.1:{source.port}"
-        super().__init__(os.path.join(directory, f"import-{len(os.listdir(directory))}"), 0,
-                         url, f"127.0.0.1:{target.port}", *options)
+
+class Transfer(Server):
+    """A running subcommand. Its Redis is a URL or has a port, as its node has."""
+
+    def __init__(self, directory, name, *words):
+        super().__init__(os.path.join(directory, f"{name}-{len(os.listdir(directory))}"), 0,
+                         name, *words)
         self.start()
 
     def command(self, *more):
-        return [self.binary, "import", *self.options, *more]
+        return [self.binary, *self.options, *more]
 
     def wait_for(self, text, times=1):
         wait_until(lambda: self.log_text().count(text) >= times or self.process.poll() is not None,
-                   60, f"the import says {text!r}")
+                   60, f"the {self.options[0]} says {text!r}")
         assert self.log_text().count(text) >= times, self.log_text()
         return self
 
@@ -97,6 +100,16 @@ class Import(Server):
     def switch_over(self):
         self.wait_for("following").signal(signal.SIGINT)
         return self.ends(0, "switched over")
+
+
+class Import(Transfer):
+    def __init__(self, directory, source, target, *options):
+        super().__init__(directory, "import", url_of(source), f"127.0.0.1:{target.port}", *options)
+
+
+class Export(Transfer):
+    def __init__(self, directory, source, target, *options):
+        super().__init__(directory, "export", f"127.0.0.1:{source.port}", url_of(target), *options)
 
 
 def wait_applied(redis, key="mark", replicas=1):

@@ -1,0 +1,42 @@
+// What a live export prints. A thread of its own shows the lag, so that it keeps growing while the
+// export waits for a server. Any thread; one lock. Times are those of SteadyTimeMs.
+#ifndef KINDRED_MIRROR_LAG_DISPLAY_H_
+#define KINDRED_MIRROR_LAG_DISPLAY_H_
+
+#include <cstdint>
+#include <mutex>
+#include <optional>
+#include <string_view>
+#include <thread>
+
+#include "follow/reporter.h"
+
+namespace kindred {
+
+struct ExportLag {
+  uint64_t current_ms = 0;                // the target has what was written before
+  std::optional<uint64_t> large_keys_ms;  // the same for large keys, if any wait
+  std::optional<int64_t> scanned_keys;    // if a pass over all keys is under way
+};
+
+class LagDisplay {
+ public:
+  LagDisplay();
+
+  void Say(std::string_view line);
+  void Show(const ExportLag& lag);
+  // Until the next Show.
+  void Hide();
+
+ private:
+  void Draw();
+
+  std::mutex mutex_;
+  Reporter reporter_;  // guarded by mutex_, as below
+  std::optional<ExportLag> lag_;
+  std::jthread thread_;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_MIRROR_LAG_DISPLAY_H_

@@ -1,0 +1,52 @@
+// The large keys that wait for a copy, or are being copied. There are two lanes, so that a key
+// which takes minutes does not hold up those which take milliseconds.
+//
+// A key is in at most one lane, and nobody else writes it meanwhile, so an older copy never
+// overwrites a newer one. A key that changes during its copy waits as long as that took, and so
+// takes at most half of its lane's time. Any thread; one lock.
+#ifndef KINDRED_MIRROR_LARGE_KEY_QUEUE_H_
+#define KINDRED_MIRROR_LARGE_KEY_QUEUE_H_
+
+#include <array>
+#include <cstdint>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <utility>
+
+namespace kindred {
+
+class LargeKeyQueue {
+ public:
+  static constexpr size_t kLanes = 2;
+  using Key = std::pair<int64_t, std::string>;  // its database and name
+
+  // The key has changed, not before `since_ms`.
+  void Add(const Key& key, size_t lane, uint64_t since_ms);
+  bool Contains(const Key& key) const;
+
+  std::optional<Key> Begin(size_t lane, uint64_t now_ms);
+  // Without success, the key is copied again.
+  void End(const Key& key, bool has_succeeded, uint64_t now_ms);
+
+  // Of the changes that the target lacks.
+  std::optional<uint64_t> OldestMs() const;
+  size_t size() const;
+
+ private:
+  struct Entry {
+    size_t lane = 0;  // of its next copy
+    uint64_t since_ms = 0;
+    std::optional<uint64_t> begun_ms = {};
+    std::optional<uint64_t> changed_again_ms = {};
+  };
+
+  mutable std::mutex mutex_;
+  std::map<Key, Entry> entries_;                            // guarded by mutex_, as below
+  std::array<std::multimap<uint64_t, Key>, kLanes> lanes_;  // by the time at which they are due
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_MIRROR_LARGE_KEY_QUEUE_H_

@@ -1,0 +1,47 @@
+#include "mirror/large_key_queue.h"
+
+#include <gtest/gtest.h>
+
+namespace kindred {
+namespace {
+
+const LargeKeyQueue::Key kBusy = {0, "busy"}, kOther = {0, "other"};
+
+TEST(LargeKeyQueue, AKeyThatChangesDuringItsCopyRestsWhileOthersGoOn) {
+  LargeKeyQueue queue;
+  queue.Add(kBusy, 0, 100);
+  EXPECT_EQ(queue.Begin(0, 100), kBusy);
+  queue.Add(kBusy, 0, 110);
+  queue.Add(kOther, 0, 120);
+  queue.End(kBusy, true, 150);
+  EXPECT_EQ(queue.OldestMs(), 110);
+  EXPECT_EQ(queue.Begin(0, 150), kOther);
+  queue.End(kOther, true, 160);
+  EXPECT_FALSE(queue.Contains(kOther));
+  EXPECT_EQ(queue.Begin(0, 199), std::nullopt);
+  EXPECT_EQ(queue.Begin(0, 200), kBusy);
+}
+
+TEST(LargeKeyQueue, AKeyChangesLanesOnlyBetweenCopies) {
+  LargeKeyQueue queue;
+  queue.Add(kBusy, 0, 100);
+  queue.Add(kBusy, 1, 100);
+  EXPECT_EQ(queue.Begin(0, 100), std::nullopt);
+  EXPECT_EQ(queue.Begin(1, 100), kBusy);
+  queue.Add(kBusy, 0, 100);
+  EXPECT_EQ(queue.Begin(0, 100), std::nullopt);
+  queue.End(kBusy, true, 100);
+  EXPECT_EQ(queue.Begin(0, 100), kBusy);
+}
+
+TEST(LargeKeyQueue, AFailedCopyIsRepeatedAndKeepsItsAge) {
+  LargeKeyQueue queue;
+  queue.Add(kBusy, 0, 100);
+  EXPECT_EQ(queue.Begin(0, 200), kBusy);
+  queue.End(kBusy, false, 200);
+  EXPECT_EQ(queue.OldestMs(), 100);
+  EXPECT_EQ(queue.Begin(0, 200), kBusy);
+}
+
+}  // namespace
+}  // namespace kindred
