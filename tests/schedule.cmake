@@ -72,7 +72,8 @@ set(KINDRED_LONG
   restore:*every_type,*has_expired*
   returning:*rolling_restart*
   rolling:*is_rotated*
-  s3_providers:*before_they_expire*,*as_r2*
+  s3:*in_process_1
+  s3_providers:*before_they_expire*,*as_r2*,*b2_has*
   script_keyspace:*many_keys_on_three*,*many_keys_of_one_slot
   search_cluster:*joins_or*,*frees_its*
   sites:*repairs_a_node*,*large_hash*,*combines_keys*,*home_site_of_three,*second_site*

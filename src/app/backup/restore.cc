@@ -70,7 +70,7 @@ absl::StatusOr<ExportSummary> PipeAsRdb(RecordFiles& files, const KeySelection& 
     pipe.Close(BytePipe::State::kComplete);
   });
   PipeSource source(pipe);
-  const absl::Status loaded = load(source);
+  absl::Status loaded = load(source);
   pipe.Close(BytePipe::State::kBroken);
   writer.join();
   if (!written.ok() && !absl::IsCancelled(written.status())) return written.status();

@@ -171,9 +171,12 @@ def test_a_pod_renews_credentials_that_are_rejected(directory):
     fill_megabytes(node, 1)
     for kind in ("web identity", "container"):
         with pod(directory, kind) as issuer:
-            issuer.faults, issuer.revoke_at = [(503, "", {}), (200, "{", {})], {"PUT", "HEAD"}
-            assert "verified" in succeeds("backup", address(node), URL, "--verify")
-            assert issuer.issued == 3
+            issuer.faults = [(503, "", {}), (200, "{", {})]
+            for method, issued in (("PUT", 2), ("HEAD", 4)):
+                issuer.revoke_at = {method}
+                said = succeeds("backup", address(node), URL)
+                assert issuer.issued == issued
+            assert "incremental" in said
 
 
 def test_it_renews_them_before_they_expire_and_goes_on_if_it_cannot(directory):
