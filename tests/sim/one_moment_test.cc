@@ -135,7 +135,8 @@ class MomentStory {
   void Submit(size_t node, const Multi& multi, const TestNode::Done& done) {
     static constexpr CommandRow kSwap{.name = "swapdb", .arity = 3, .kind = RowKind::kKeyspace};
     const Consistency consistency;
-    Request request{.consistency = &consistency,
+    Request request{.args = {},
+                    .consistency = &consistency,
                     .deadline_ms = world.NowMs(node) + Settings().request_timeout_ms,
                     .atomicity = Atomicity::kAuto,
                     .connection = calls.size(),
