@@ -18,18 +18,32 @@ absl::StatusOr<std::vector<std::string>> KeysOnlyInTarget(RetryingClient& source
 
 }  // namespace
 
-absl::StatusOr<FullPass::Page> FullPass::Next(RetryingClient& source, RedisTarget& target) {
-  while (!left_.test(db_)) ++db_;
-  if (db_ >= target.facts().databases) scans_source_ = true;
-  auto names = ScanPage(scans_source_ ? source : target.reader(), db_, &cursor_);
-  if (names.ok() && !scans_source_) names = KeysOnlyInTarget(source, db_, *names);
-  if (!names.ok()) return names.status();
-  if (scans_source_) source_keys_ += std::ssize(*names);
-  if (cursor_ == "0") {
-    if (scans_source_) left_.reset(db_);
-    scans_source_ = !scans_source_;
+FullPass::FullPass(SourceCluster& cluster, DatabaseSet databases) {
+  for (int64_t db = 0; db < kTargetDatabases; ++db) {
+    if (databases.test(db)) scans_.try_emplace(db, cluster, db);
   }
-  return Page{db_, *std::move(names)};
+}
+
+absl::StatusOr<FullPass::Page> FullPass::Next(RetryingClient& source, RedisTarget& target) {
+  for (auto& [db, scan] : scans_) {
+    if (absl::Status status = scan.Prefetch(); !status.ok()) return status;
+  }
+  const int64_t db = scans_.begin()->first;
+  if (!has_scanned_target_ && db < target.facts().databases) {
+    auto names = ScanPage(target.reader(), db, &target_cursor_);
+    if (names.ok()) names = KeysOnlyInTarget(source, db, *names);
+    if (!names.ok()) return names.status();
+    has_scanned_target_ = target_cursor_ == "0";
+    return Page{db, *std::move(names)};
+  }
+  auto names = scans_.at(db).Poll();
+  if (!names.ok()) return names.status();
+  source_keys_ += std::ssize(*names);
+  if (scans_.at(db).has_ended()) {
+    scans_.erase(db);
+    has_scanned_target_ = false;
+  }
+  return Page{db, *std::move(names)};
 }
 
 }  // namespace kindred

@@ -4,11 +4,12 @@
 #define KINDRED_MIRROR_FULL_PASS_H_
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
 #include "mirror/redis_target.h"
-#include "mirror/source_cluster.h"
+#include "mirror/source_scan.h"
 
 namespace kindred {
 
@@ -19,19 +20,20 @@ class FullPass {
     std::vector<std::string> names;
   };
 
-  explicit FullPass(DatabaseSet databases = {}) : left_(databases) {}
+  FullPass() = default;  // of nothing
+  FullPass(SourceCluster& cluster, DatabaseSet databases);
 
+  // The page is empty if the source is not ready with it.
   // REQUIRES: !has_ended()
   absl::StatusOr<Page> Next(RetryingClient& source, RedisTarget& target);
 
-  bool has_ended() const { return left_.none(); }
+  bool has_ended() const { return scans_.empty(); }
   int64_t source_keys() const { return source_keys_; }
 
  private:
-  DatabaseSet left_;
-  int64_t db_ = 0;
-  bool scans_source_ = false;
-  std::string cursor_ = "0";
+  std::map<int64_t, SourceScan> scans_;  // of the databases that are left
+  bool has_scanned_target_ = false;      // in the first of them
+  std::string target_cursor_ = "0";
   int64_t source_keys_ = 0;
 };
 

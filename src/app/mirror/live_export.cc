@@ -48,10 +48,9 @@ class LiveExport {
 
  private:
   absl::Status OnlyVerify() {
-    RetryingClient source = cluster_.NewClient(is_interrupted_);
     RedisTarget target(connect_target_, is_interrupted_);
     if (absl::Status status = target.Survey(); !status.ok()) return status;
-    return VerifyExport(source, target, DatabaseSet().set(), Omissions(display_),
+    return VerifyExport(cluster_, target, DatabaseSet().set(), Omissions(display_),
                         options_.bytes_per_s, is_interrupted_);
   }
 
@@ -133,7 +132,7 @@ class LiveExport {
       display_.Say(what);
     }
     if (!options_.verify) return absl::OkStatus();
-    return VerifyExport(mirror.source(), mirror.target(), mirror.databases(), mirror.omissions(),
+    return VerifyExport(cluster_, mirror.target(), mirror.databases(), mirror.omissions(),
                         options_.bytes_per_s, is_interrupted_);
   }
 

@@ -151,7 +151,7 @@ absl::Status Mirror::LookForWrites(int64_t db, const std::vector<std::string>& n
 }
 
 void Mirror::BeginPass(DatabaseSet databases) {
-  pass_ = FullPass(databases);
+  pass_ = FullPass(cluster_, databases);
   pass_begun_ms_ = SteadyTimeMs();
   pass_since_ms_ = std::min(pass_begun_ms_, std::exchange(stale_since_ms_, UINT64_MAX));
   stale_.reset();

@@ -10,9 +10,10 @@
 
 namespace kindred {
 
-absl::Status VerifyExport(RetryingClient& source, RedisTarget& target, DatabaseSet databases,
+absl::Status VerifyExport(SourceCluster& cluster, RedisTarget& target, DatabaseSet databases,
                           const Omissions& omissions, uint64_t bytes_per_s,
                           const IsCancelled& is_cancelled) {
+  RetryingClient source = cluster.NewClient(is_cancelled);
   Reporter reporter;
   Differences differences(target.reader(), reporter, bytes_per_s, is_cancelled,
                           [&](int64_t db, const std::string& key, std::string_view) {
@@ -38,9 +39,10 @@ absl::Status VerifyExport(RetryingClient& source, RedisTarget& target, DatabaseS
     return absl::OkStatus();
   };
   absl::Status status;
-  for (FullPass pass(databases); status.ok() && !pass.has_ended();) {
+  for (FullPass pass(cluster, databases); status.ok() && !pass.has_ended();) {
     const auto page = pass.Next(source, target);
     status = page.ok() ? compare(*page) : page.status();
+    if (is_cancelled()) status.Update(absl::CancelledError("interrupted"));
     if (differences.compared() > 0)
       reporter.ShowState(fmt::format("verifying: {} keys so far", differences.compared()));
   }

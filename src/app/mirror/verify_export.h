@@ -12,7 +12,7 @@
 namespace kindred {
 
 // Prints the first differences, and fails if there are any. `omissions` do not count.
-absl::Status VerifyExport(RetryingClient& source, RedisTarget& target, DatabaseSet databases,
+absl::Status VerifyExport(SourceCluster& cluster, RedisTarget& target, DatabaseSet databases,
                           const Omissions& omissions, uint64_t bytes_per_s,
                           const IsCancelled& is_cancelled);
 

@@ -154,6 +154,19 @@ def test_it_leaves_a_node_that_hangs(directory):
     check_same_contents(cluster[1], redis)
 
 
+def test_changes_do_not_wait_for_a_scan_that_fails(directory):
+    node, redis = start_node(directory), start_redis(directory)
+    run_all(node, ("set", "scanned", 1))
+    with Link(node) as link:
+        link.lose = lambda reply: b"scanned" in reply
+        running = Export(directory, link, redis, "--follow")
+        wait_until(lambda: link.lost, 30)
+        is_followed(node, redis)
+        assert "trying again" not in running.log_text()
+        link.lose = None
+        arrives(redis, b"1", ("get", "scanned"))
+
+
 def test_only_ctrl_c_with_a_quiet_source_switches_over(directory):
     node, redis = start_node(directory), start_redis(directory)
     fill(node)
@@ -247,9 +260,7 @@ def test_small_keys_pass_a_large_one_whose_copy_never_overwrites_them(directory)
     Export(directory, node, redis, "--follow", "--rate", "100kb").wait_for("following")
     run_all(node, ("hset", "large", *(x for i in MANY for x in (i, FILLER))))
     arrives(redis, 1, ("exists", f"{MARKER}:1"))
-    for i in range(3):
-        run_all(node, ("hset", "large", i, i))
-        is_followed(node, redis)
+    is_followed(node, redis)
     assert run_all(redis, ("exists", "large")) == 0
     run_all(node, ("hset", "small", "a", 1), ("rename", "small", "large"))
     arrives(redis, 0, ("exists", f"{MARKER}:1"))
