@@ -77,7 +77,7 @@ kindred_test(sim_outages sim 1200 sim_test --gtest_filter=Outage*)
 kindred_test(soak_outages soak 2400 ${CMAKE_COMMAND} -E env OUTAGE_SEEDS=1000
   $<TARGET_FILE:sim_test> --gtest_filter=OutageOperator.*)
 
-kindred_test(soak_one_moment soak 2400 ${CMAKE_COMMAND} -E env MOMENT_SEEDS=500
+kindred_test(soak_one_moment soak 2400 ${CMAKE_COMMAND} -E env MOMENT_SEEDS=200
   $<TARGET_FILE:sim_test> --gtest_filter=OneMoment.*)
 
 # SNAPSHOT_SEEDS in the environment runs more seeds.

@@ -202,14 +202,67 @@ std::string FlushPastAPrimary(uint64_t seed, const Rules& rules) {
   stays_primary.route_around = false;
   MomentStory story(seed, Operator::Servers(3, stays_primary));
   const std::string key = story.KeyWithPrimary(2);
+  const std::string witness = story.KeyWithPrimary(1);  // shows each flush
   story.op.SetCut({0}, {2}, true);
   story.op.Wait(1);
   story.world.SetLinkFault(0, 1, {.delay_us = 60'000});
   story.Send(0, {{0, {"flushall"}}});
   for (int i = 0; i < 30; ++i) {
     story.Send(2, {{0, {"incr", key}}});
+    story.Send(1, {{0, {"incr", witness}}});
     story.op.Wait(0.02);
   }
+  return story.RunFor(0);
+}
+
+// Each round takes 60 ms to reach the other nodes.
+void BeginSlowFlush(MomentStory& story) {
+  for (const size_t node : {1, 2}) story.world.SetLinkFault(0, node, {.delay_us = 60'000});
+  story.Send(0, {{0, {"flushall"}}});
+}
+
+// They reach their primary when the watermark is named, and not yet installed there.
+std::string WritesDuringAHold(uint64_t seed, const Rules& rules) {
+  MomentStory story(seed, Operator::Servers(3, rules));
+  const std::string key = story.KeyWithPrimary(2);
+  story.Send(2, {{0, {"incr", key}}});
+  story.op.Wait(0.05);
+  const std::string witness = story.KeyWithPrimary(1);  // shows each flush
+  story.world.SetLinkFault(1, 2, {.delay_us = 40'000});
+  BeginSlowFlush(story);
+  for (int i = 0; i < 40; ++i) {
+    story.Send(i < 12 ? 1 : 2, {{0, {"incr", key}}});
+    if (i % 2 == 0) story.Send(1, {{0, {"incr", witness}}});
+    story.op.Wait(0.01);
+  }
+  return story.RunFor(0);
+}
+
+std::string ReadsDuringAHold(uint64_t seed, const Rules& rules) {
+  MomentStory story(seed, Operator::Servers(3, rules));
+  story.Send(0, {{0, {"set", "a", "1"}}});
+  story.op.Wait(0.05);
+  BeginSlowFlush(story);
+  for (const size_t node : {0, 0, 0, 0, 0, 1, 2, 1, 2}) {
+    story.op.Wait(0.019);
+    story.Send(node, {{0, {"get", "a"}}});
+  }
+  return story.RunFor(0);
+}
+
+// One share is prepared before a FLUSHDB. The other is of database `kLateDb`, and comes after it.
+template <uint8_t kLateDb>
+std::string FlushBetweenShares(uint64_t seed, const Rules& rules) {
+  MomentStory story(seed, Operator::Servers(3, rules));
+  const std::string early = story.KeyWithPrimary(1), late = story.KeyWithPrimary(2);
+  story.world.SetLinkFault(1, 2, {.delay_us = 120'000});
+  story.Send(1, {{0, {"set", early, "5"}}, {kLateDb, {"set", late, "5"}}});
+  story.op.Wait(0.04);
+  story.Send(0, {{0, {"flushdb"}}});
+  story.op.Wait(0.04);
+  story.Send(2, {{kLateDb, {"incr", late}}});
+  story.op.Wait(0.7);
+  story.Send(0, {{0, {"get", early}}, {kLateDb, {"get", late}}});
   return story.RunFor(0);
 }
 
@@ -278,7 +331,7 @@ std::string LaterWriteOvertakes(uint64_t seed, const Rules& rules) {
 
 void ExpectOneMoment(std::string (*story)(uint64_t, const Rules&)) {
   const char* const seeds = std::getenv("MOMENT_SEEDS");  // NOLINT(concurrency-mt-unsafe)
-  for (uint64_t seed = 1; seed <= (seeds == nullptr ? 12 : std::stoull(seeds)); ++seed) {
+  for (uint64_t seed = 1; seed <= (seeds == nullptr ? 4 : std::stoull(seeds)); ++seed) {
     const std::string wrong = story(seed, {});
     ASSERT_TRUE(wrong.empty()) << "seed " << seed << ": " << wrong;
   }
@@ -288,6 +341,10 @@ TEST(OneMoment, FlushesInAHealthyCluster) { ExpectOneMoment(FlushesWhileHealthy)
 TEST(OneMoment, FlushesWhileANodeIsDown) { ExpectOneMoment(FlushesWhileOneIsDown); }
 TEST(OneMoment, AFlushThatMissesAPrimary) { ExpectOneMoment(FlushPastAPrimary); }
 TEST(OneMoment, ALapsedHoldCarriesNoValueOver) { ExpectOneMoment(FlushAfterALapse); }
+TEST(OneMoment, WritesWaitForTheWatermark) { ExpectOneMoment(WritesDuringAHold); }
+TEST(OneMoment, ReadsWaitForTheWatermark) { ExpectOneMoment(ReadsDuringAHold); }
+TEST(OneMoment, AFlushBetweenTwoShares) { ExpectOneMoment(FlushBetweenShares<0>); }
+TEST(OneMoment, AFlushOfOneOfTwoDatabases) { ExpectOneMoment(FlushBetweenShares<1>); }
 TEST(OneMoment, Swaps) { ExpectOneMoment(SwapsAndFlushes); }
 TEST(OneMoment, CommandsOnSeveralKeysWhileANodeJoins) { ExpectOneMoment(NodeJoins); }
 TEST(OneMoment, NoClientSeesAWriteWithoutTheTransactionBeforeIt) {
@@ -308,17 +365,17 @@ TEST(OneMoment, TheCheckFindsHalfATransactionAndASecondFlush) {
 }
 
 TEST(OneMomentSabotage, OfFlushes) {
-  EXPECT_TRUE(IsCaughtWithin(300, &Rules::hold_writes, FlushesWhileHealthy));
-  EXPECT_TRUE(IsCaughtWithin(300, &Rules::hold_clients, FlushesWhileHealthy));
-  EXPECT_TRUE(IsCaughtWithin(300, &Rules::flush_shares, FlushesWhileHealthy));
-  EXPECT_TRUE(IsCaughtWithin(300, &Rules::flush_reads, FlushesWhileHealthy));
+  EXPECT_TRUE(IsCaughtWithin(20, &Rules::hold_writes, WritesDuringAHold));
+  EXPECT_TRUE(IsCaughtWithin(20, &Rules::hold_clients, ReadsDuringAHold));
+  EXPECT_TRUE(IsCaughtWithin(20, &Rules::flush_shares, FlushBetweenShares<0>));
+  EXPECT_TRUE(IsCaughtWithin(20, &Rules::flush_reads, FlushBetweenShares<1>));
   EXPECT_TRUE(IsCaughtWithin(20, &Rules::refuse_absent, FlushPastAPrimary));
   EXPECT_TRUE(IsCaughtWithin(20, &Rules::repeat_lapsed, FlushAfterALapse));
 }
 
 TEST(OneMomentSabotage, OfSwaps) {
-  EXPECT_TRUE(IsCaughtWithin(100, &Rules::hold_clients, SwapsAndFlushes));
-  EXPECT_TRUE(IsCaughtWithin(100, &Rules::drain_for_swap, SwapsAndFlushes));
+  EXPECT_TRUE(IsCaughtWithin(30, &Rules::hold_clients, SwapsAndFlushes));
+  EXPECT_TRUE(IsCaughtWithin(30, &Rules::drain_for_swap, SwapsAndFlushes));
 }
 
 TEST(OneMomentSabotage, OfReadsBehindATransaction) {

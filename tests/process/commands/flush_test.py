@@ -116,8 +116,15 @@ def expect_no_half(servers, client, command):
 
 def expect_nothing_carried_over(servers, client, command):
     client("mset", *(word for i in range(6) for word in (f"old{i}", 1)))
-    flush_once_beside(servers, command, lambda copier, name: copier("copy", f"old{name[0]}", f"copy{name}"))
-    assert client("keys", "*") == []
+    copies = []
+
+    def copy(copier, name):
+        copier("copy", f"old{name[0]}", f"copy{name}")
+        copies.append(f"copy{name}")
+
+    flush_once_beside(servers, command, copy)
+    assert client("exists", *copies) == 0
+    assert client("dbsize") == 0
 
 
 def expect_one_restart(servers, client, command):
