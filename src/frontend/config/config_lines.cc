@@ -1,5 +1,11 @@
 #include "config/config_lines.h"
 
+#include <algorithm>
+
+#include "absl/strings/ascii.h"
+#include "fmt/format.h"
+#include "resp/inline_arguments.h"
+
 namespace kindred {
 namespace {
 
@@ -25,6 +31,32 @@ std::optional<std::string> WhyNoConfig(std::string_view text) {
   }
   if (text.find('\0') == std::string_view::npos) return std::nullopt;
   return "it has zero bytes, so it is in UTF-16, or no text at all: save it as UTF-8";
+}
+
+bool SplitRedisWords(std::string_view line, std::vector<std::string>* words) {
+  std::string bytes;
+  std::vector<ArgumentSpan> spans;
+  if (!SplitInlineArguments(line, &bytes, &spans)) return false;
+  for (const ArgumentSpan& span : spans) words->push_back(bytes.substr(span.begin, span.length));
+  return true;
+}
+
+std::string RedisWord(std::string_view text) {
+  const auto is_plain = [](char c) {
+    return absl::ascii_isgraph(static_cast<unsigned char>(c)) && c != '"' && c != '\'' && c != '\\';
+  };
+  const bool plain = !text.empty() && text.front() != '#';
+  if (plain && std::all_of(text.begin(), text.end(), is_plain)) return std::string(text);
+  std::string out = "\"";
+  for (const char c : text) {
+    if (c == '"' || c == '\\') out += '\\';
+    if (absl::ascii_isprint(static_cast<unsigned char>(c)) || (c & 0x80) != 0) {
+      out += c;
+    } else {
+      out += fmt::format("\\x{:02x}", static_cast<unsigned char>(c));
+    }
+  }
+  return out + "\"";
 }
 
 }  // namespace kindred

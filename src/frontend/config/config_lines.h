@@ -27,6 +27,15 @@ std::vector<ConfigLine> SplitConfigLines(std::string_view text);
 // Why `text` is none that can be split: it is UTF-16, or no text at all.
 std::optional<std::string> WhyNoConfig(std::string_view text);
 
+// `text` as one word of a line of Redis's, in quotes where it needs them.
+std::string RedisWord(std::string_view text);
+
+// Appends the words of such a line. False: the quotes are not balanced.
+bool SplitRedisWords(std::string_view line, std::vector<std::string>* words);
+
+// A setting that is no option, because its lines add up.
+inline constexpr std::string_view kRenameCommand = "rename-command";
+
 }  // namespace kindred
 
 #endif  // KINDRED_CONFIG_CONFIG_LINES_H_

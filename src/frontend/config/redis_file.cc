@@ -11,7 +11,6 @@
 #include "config/config_lines.h"
 #include "config/toml_file.h"
 #include "fmt/format.h"
-#include "resp/inline_arguments.h"
 
 namespace kindred {
 namespace {
@@ -189,32 +188,6 @@ std::string RewriteRedisText(std::string_view text, const std::string& path, con
   if (out.find(kRewriteSign) == std::string::npos) out += std::string(kRewriteSign) + end;
   for (const OptionRow* row : missing) out += DirectiveLine(row->name, *row, config) + end;
   return out;
-}
-
-bool SplitRedisWords(std::string_view line, std::vector<std::string>* words) {
-  std::string bytes;
-  std::vector<ArgumentSpan> spans;
-  if (!SplitInlineArguments(line, &bytes, &spans)) return false;
-  for (const ArgumentSpan& span : spans) words->push_back(bytes.substr(span.begin, span.length));
-  return true;
-}
-
-std::string RedisWord(std::string_view text) {
-  const auto is_plain = [](char c) {
-    return absl::ascii_isgraph(static_cast<unsigned char>(c)) && c != '"' && c != '\'' && c != '\\';
-  };
-  const bool plain = !text.empty() && text.front() != '#';
-  if (plain && std::all_of(text.begin(), text.end(), is_plain)) return std::string(text);
-  std::string out = "\"";
-  for (const char c : text) {
-    if (c == '"' || c == '\\') out += '\\';
-    if (absl::ascii_isprint(static_cast<unsigned char>(c)) || (c & 0x80) != 0) {
-      out += c;
-    } else {
-      out += fmt::format("\\x{:02x}", static_cast<unsigned char>(c));
-    }
-  }
-  return out + "\"";
 }
 
 }  // namespace kindred

@@ -35,18 +35,9 @@ absl::Status ApplyRedisSetting(const std::vector<std::string>& words, Config* co
 // REQUIRES: LoadRedisText takes `text`
 std::string RewriteRedisText(std::string_view text, const std::string& path, const Config& config);
 
-// `text` as one word, in quotes where it needs them.
-std::string RedisWord(std::string_view text);
-
 // By the majority of the lines, so that a mistake in one of them is told as one. A file named
 // *.toml, and one that says nothing, is in Kindred's.
 bool IsRedisConfig(std::string_view text, std::string_view file_name);
-
-// Appends the words of a line. False: the quotes are not balanced.
-bool SplitRedisWords(std::string_view line, std::vector<std::string>* words);
-
-// A setting that is no option, because its lines add up.
-inline constexpr std::string_view kRenameCommand = "rename-command";
 
 }  // namespace kindred
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "config/config_lines.h"
 #include "config/redis_file.h"
 #include "fmt/format.h"
 

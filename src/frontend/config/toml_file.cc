@@ -8,7 +8,6 @@
 
 #include "absl/strings/ascii.h"
 #include "config/options.h"
-#include "config/redis_file.h"
 #include "fmt/format.h"
 
 namespace kindred {

@@ -9,6 +9,7 @@
 
 #include "base/random.h"
 #include "config/config.h"
+#include "config/config_lines.h"
 #include "config/idle_options.h"
 #include "fmt/format.h"
 #include "resp/inline_arguments.h"
