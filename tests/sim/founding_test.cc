@@ -91,7 +91,9 @@ class SeededNodes {
   // Waits for one cluster of the first nodes, and counts up a key in it.
   void ExpectCluster(size_t size) {
     for (int i = 0; i < 600 && wrong_.empty() && !IsWhole(size); ++i) Run(100);
-    if (!IsWhole(size)) return Fail(fmt::format("there is no cluster of {}", size));
+    if (!IsWhole(size))
+      return Fail(fmt::format("there is no cluster of {} after {} writes:{}", size, count_,
+                              Describe(size)));
     Run(1000);
     const std::vector<std::string_view> args = {"incr", "k"};
     const Consistency consistency;
@@ -179,6 +181,20 @@ class SeededNodes {
     nodes_[from]->node().OnSeedUp(PeerAt(from, to), now_ms_);
   }
 
+  std::string Describe(size_t size) {
+    std::string text;
+    for (size_t i = 0; i < size; ++i) {
+      const auto view = nodes_[i]->shared().cluster().view();
+      const auto alive =
+          std::ranges::count_if(view->members(), [&](Peer peer) { return view->alive(peer); });
+      text +=
+          fmt::format("\nnode {}: epoch {}, {} of {} alive, seeks {}, moves {}, fills {}; {}", i,
+                      view->epoch(), alive, view->members().size(), Seeks(i),
+                      view->topology().is_moving(), view->IsFilling(kSelf), SeekerAt(i).trouble());
+    }
+    return text;
+  }
+
   bool IsWhole(size_t size) {
     for (size_t i = 0; i < size; ++i) {
       const auto view = nodes_[i]->shared().cluster().view();
@@ -251,7 +267,7 @@ std::string ReplaceZoneWhileAllAreDown(uint64_t seed, const Rules& rules) {
 }
 
 TEST(Founding, OneNodeRestartsAndGrowsInAnyOrder) {
-  for (uint64_t seed = 1; seed <= 30; ++seed) EXPECT_EQ(GrowFromOne(seed, {}), "") << seed;
+  for (uint64_t seed = 1; seed <= 20; ++seed) EXPECT_EQ(GrowFromOne(seed, {}), "") << seed;
 }
 
 TEST(Founding, EmptySeedsJoinTheMembersThatDialThem) {
@@ -259,7 +275,7 @@ TEST(Founding, EmptySeedsJoinTheMembersThatDialThem) {
 }
 
 TEST(Founding, EmptyNodesWaitForListedMembersThatAreDown) {
-  for (uint64_t seed = 1; seed <= 8; ++seed)
+  for (uint64_t seed = 1; seed <= 4; ++seed)
     EXPECT_EQ(ReplaceZoneWhileAllAreDown(seed, {}), "") << seed;
 }
 

@@ -121,7 +121,8 @@ void Seeker::OnMessage(Peer, LinkId link, const FoundAsk& ask, const Turn& turn)
     const uint64_t is_cluster = !is_standalone_ || deps_.guard.has_given_up_any() ? 1 : 0;
     turn.out->answers.push_back(
         {link, 0, FoundTell{ask.ballot, true, 0, is_cluster, std::move(topology), {}}});
-  } else if (MayVote(turn)) {
+  } else if (MayVote(turn) && list_.nodes > 1) {
+    // With a list of one this node founds alone, which would break a promise given here.
     const TopologyPaxos::Vote before = founding_->vote();
     FoundTell tell = founding_->OnAsk(ask);
     KeepVote(before);
