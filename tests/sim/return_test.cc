@@ -162,33 +162,31 @@ TEST(Return, ItCatchesUpUnderWritesAndNoRequestFails) {
   }
 }
 
-// The old and the new keys are in two slots, so one of the changes is repaired first.
+// Only the keys that were deleted meanwhile put the node above the limit.
 template <EvictionSettings::By kBy>
 std::string EnforcesStaleTotals(uint64_t seed, const Rules& rules) {
   ReturnStory story(seed, rules);
-  const std::string value(1000, 'v'), old_keys = fmt::format("{{{}}}", seed);
-  story.ForKeys(0, 800, {"set", old_keys, value});
+  const std::string value(1000, 'v');
+  story.ForKeys(0, 1500, {"set", "k", value});
   story.Wait(1);
-  story.Miss(Absence::kCrash, [&] {
-    story.ForKeys(0, 800, {"del", old_keys});
-    story.ForKeys(0, 800, {"set", "{new}", value});
-  });
-  for (size_t node : {0, 1, 2}) story.shared(node).eviction().Set({1'200'000, kBy});
+  story.Miss(Absence::kCrash, [&] { story.ForKeys(500, 1500, {"del", "k"}); });
+  story.world().set_message_us(200);
+  for (size_t node : {0, 1, 2}) story.shared(node).eviction().Set({700'000, kBy});
   Shared& its = story.shared(kAbsent);
   const auto enforces = [&] {
     return its.eviction().evicted_keys() > 0 ||
            RoomNow(its.eviction(), its.stripes()) == Eviction::Room::kNone;
   };
   std::string harm = story.Watch([&] { return enforces() ? "it enforces the limit" : ""; });
-  its.eviction().Set({500'000, kBy});
+  its.eviction().Set({300'000, kBy});
   EXPECT_TRUE(story.WaitUntil(enforces, 2));
   return harm;
 }
 
 TEST(ReturnSabotage, DistrustTotals) {
   using By = EvictionSettings::By;
-  EXPECT_TRUE(IsCaughtWithin(20, &Rules::distrust_totals, EnforcesStaleTotals<By::kTime>));
-  EXPECT_TRUE(IsCaughtWithin(20, &Rules::distrust_totals, EnforcesStaleTotals<By::kNothing>));
+  EXPECT_TRUE(IsCaughtWithin(5, &Rules::distrust_totals, EnforcesStaleTotals<By::kTime>));
+  EXPECT_TRUE(IsCaughtWithin(5, &Rules::distrust_totals, EnforcesStaleTotals<By::kNothing>));
 }
 
 std::string BurdensOthersWithItsIndex(uint64_t seed, const Rules& rules) {

@@ -68,9 +68,8 @@ bool ReturnTracker::GetsWrites(const Turn& turn) const {
 
 void ReturnTracker::NoteAbsence(const Turn& turn) {
   if (present_ms_ == 0 || turn.view->has_single_copies()) present_ms_ = turn.now_ms;
-  const uint64_t limit_ms =
-      deps_.settings.suspect_after_ms + deps_.timeout_extension.MoreMs(turn.now_ms);
-  if (turn.now_ms <= present_ms_ + limit_ms || Sabotaged(deps_.settings.rules.notice_isolation))
+  if (turn.now_ms <= present_ms_ + deps_.settings.suspect_after_ms ||
+      Sabotaged(deps_.settings.rules.notice_isolation))
     return;
   own_.is_catching_up = own_.is_isolated = own_.yields = true;
   has_begun_pass_ = false;
@@ -86,7 +85,9 @@ void ReturnTracker::NotePresence(const Turn& turn) {
     // While it starts, some members may not send it their writes yet.
     if (!deps_.cluster.stands_down()) BeginPass(turn);
   }
-  present_ms_ = turn.now_ms;
+  // Peers wait longer for a node that moves a large value. The extension is read now, because after
+  // a pause it would include that pause, for which they do not wait.
+  present_ms_ = turn.now_ms + deps_.timeout_extension.MoreMs(turn.now_ms);
 }
 
 // The Healer asks for the comparison with a member whose link comes up later.
@@ -123,7 +124,7 @@ bool ReturnTracker::HasRepaired(const Turn& turn) const {
 void ReturnTracker::Advance(bool is_idle, const Turn& turn) {
   if (deps_.backlog.holds_pushes) own_.is_backlogged = true;
   if (is_idle) repaired_from_.merge(compared_);
-  if (present_ms_ != turn.now_ms) return;  // it may be about to be isolated again
+  if (!GetsWrites(turn)) return;  // it may be about to be isolated again
   if (own_.is_repairing) {
     own_.is_repairing = !HasRepaired(turn);
   } else if (!deps_.backlog.holds_return || Sabotaged(deps_.settings.rules.index_on_return)) {
