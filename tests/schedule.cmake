@@ -30,7 +30,7 @@ set(KINDRED_LONG
   atomic:*ten_minutes*,*in_doubt*,*large_trans*,*without_a_majority*,*16_mib*
   backup:*when_nodes_die,*under_writes
   batches:*contention_is*
-  catching_up:*many_vectors*,*after_the_backoff,*paused*,*expired*
+  catching_up:*many_vectors*,*after_the_backoff,*is_refused*,*expired*
   clock:*nor_does_it*,*one_clock_ahead*
   collection_faults:*death_of_each*,*while_another_leaves,*just_before_a_crash
   collection_keyspace:*do_not_hold_up*
