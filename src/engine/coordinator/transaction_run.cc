@@ -36,6 +36,10 @@ constexpr uint32_t kDiscoveriesMax = 4;
 constexpr uint32_t kDiscoveriesOfWriterMax = 32;
 // Locks last for twice the time that a worker has taken, of which so many request timeouts count.
 constexpr uint64_t kWorkerTimeoutsMax = 5;
+// After an attempt that was too slow, the next gets so many times what its last step has taken, up
+// to so many request timeouts.
+constexpr uint64_t kTimePerLateStep = 3;
+constexpr uint64_t kLateTimeoutsMax = 15;
 // To look up more keys in this node's copy would hold up the loop.
 constexpr size_t kOwnKeysMax = 16'384;
 // A batch of small jobs with more keys gets the time of a large one.
@@ -105,12 +109,14 @@ void TransactionRun::Ask(Part::Step step, std::vector<size_t> keys, Next next, c
   // A lock needs a decision to free it. A plain read waits, which could deadlock with locks held.
   CHECK(step == Part::Step::kPrepare || decision_.is_open() == (step != Part::Step::kRead));
   if (keys.empty()) return (this->*next)({}, turn);
+  asked_ms_ = turn.now_ms;
   PartSender::Plan plan{step, reads_.keys().all(), std::move(keys), decision_.key()};
   // A lock lasts until the deadline of the job that has taken it.
   Effort work = effort();
   work.holds_keys = step == Part::Step::kLock || step == Part::Step::kTryLock;
-  if (work.holds_keys) work.late_ms = 2 * worker_ms_;
-  if (work.holds_keys || work.transaction_keys > 0 || work.value_bytes > 0) plan.each = work;
+  if (work.holds_keys) work.late_ms += 2 * worker_ms_;
+  if (work.holds_keys || work.transaction_keys > 0 || work.value_bytes > 0 || late_ms_ > 0)
+    plan.each = work;
   if (step == Part::Step::kRead && jobs_.size() == 1 && jobs_.front().commands->is_segment)
     plan.bytes_max = kOptionalTransactionBytesMax;
   if (step == Part::Step::kPrepare) {
@@ -172,7 +178,8 @@ Effort TransactionRun::effort() const {
   }
   return {.transaction_keys = is_large() ? reads_.size() : 0,
           .value_bytes = bytes < TimeoutExtension::kLargeBytes ? 0 : bytes,
-          .tries = restarts_};
+          .tries = restarts_,
+          .late_ms = late_ms_};
 }
 
 bool TransactionRun::IsLeased(size_t key, const Turn& turn) const {
@@ -435,7 +442,7 @@ void TransactionRun::OnDecided(CommitRecord::Result result, const Turn& turn) {
       TellVerdict(true, turn);
       return is_large() ? AwaitPrimaries(turn) : Finish(turn);
     case CommitRecord::Result::kAborted:
-      return Restart(turn);
+      return RestartWithMoreTime(turn);
     case CommitRecord::Result::kExpired:
       if (restarts_ < parts_.settings.request_timeouts_max) return Restart(turn);
       [[fallthrough]];
@@ -552,7 +559,8 @@ void TransactionRun::OnConflict(std::span<const size_t> keys, const Turn& turn) 
 void TransactionRun::OnFailure(const JobResult& result, std::span<const size_t> keys,
                                const Turn& turn) {
   const bool is_unknown = result.outcome == Outcome::kUnknown;
-  if (is_unknown && parts_.router.timeouts().HasTime(terms_, turn)) return Restart(turn);
+  if (is_unknown && parts_.router.timeouts().HasTime(terms_, turn))
+    return RestartWithMoreTime(turn);
   const auto has_key = [&](const Job& job) { return HasAnyKey(job, keys, turn); };
   const bool lacks_quorum =
       result.failure.lacks_quorum() && result.failure.reason != FailureReason::kInDoubt;
@@ -583,6 +591,15 @@ bool TransactionRun::Dismiss(absl::FunctionRef<bool(const Job&)> leaves, const J
   for (Job& each : std::exchange(jobs_, {}))
     leaves(each) ? each.then(JobResult(refusal), turn) : jobs_.push_back(std::move(each));
   return true;
+}
+
+// The same time would run out again under the same load. A dead node is no sign of load.
+void TransactionRun::RestartWithMoreTime(const Turn& turn) {
+  const uint64_t took_ms = turn.now_ms - std::min(turn.now_ms, asked_ms_);
+  if (took_ms >= parts_.settings.doubt_ms && (restarts_ > 0 || turn.view->are_all_alive()))
+    late_ms_ = std::min(std::max(late_ms_, kTimePerLateStep * took_ms),
+                        kLateTimeoutsMax * turn.timeout_ms);
+  Restart(turn);
 }
 
 void TransactionRun::Restart(const Turn& turn) {

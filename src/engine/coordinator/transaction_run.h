@@ -94,6 +94,7 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
   void RestartAfterFlush(const Turn& turn);
   void OnConflict(std::span<const size_t> keys, const Turn& turn);
   void OnFailure(const JobResult& result, std::span<const size_t> keys, const Turn& turn);
+  void RestartWithMoreTime(const Turn& turn);
   void OnFull(std::span<const size_t> keys, const Turn& turn);
   // Aborts and ends the jobs that leave. False: none does.
   bool Dismiss(absl::FunctionRef<bool(const Job&)> leaves, const JobResult& refusal,
@@ -110,6 +111,8 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
   Phase phase_ = Phase::kIdle;
   uint32_t restarts_ = 0;
   uint32_t conflicts_ = 0;  // that have caused some of them
+  uint64_t asked_ms_ = 0;   // when the last step was sent
+  uint64_t late_ms_ = 0;    // extra time, since an attempt has run out of it
   uint32_t failed_validations_ = 0;
   uint32_t flushes_ = parts_.flushes.count();  // before its records were read
   absl::btree_set<ScriptWants::Key> dropped_;  // keys that earlier attempts have found

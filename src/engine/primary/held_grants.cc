@@ -18,7 +18,7 @@ constexpr uint64_t kInUseMs = 30000;    // grants that were wanted so recently a
 constexpr uint64_t kMoments = 4;        // at which stripes renew, in half a grant's time
 // So long after this node has stood aside others may still be writing in its place.
 constexpr uint64_t kHandOverMs = 1000;
-// After a timeout, a grant lasts so many times as long as its question has waited.
+// A grant lasts at least so many times as long as the question before it has waited.
 constexpr uint64_t kLengthPerWait = 4;
 
 // Two nodes that ask for a vnode at the same moment refuse each other. Each asks again so much
@@ -27,6 +27,11 @@ uint64_t ApartMs(uint64_t actor, uint32_t asked_again) {
   constexpr uint64_t kApartMsMax = 61;
   constexpr uint32_t kBitsPerTry = 7;
   return std::rotr(actor, static_cast<int>(asked_again * kBitsPerTry % 64)) % kApartMsMax;
+}
+
+uint64_t LengthAfterWaitMs(const Rules& rules, uint64_t begun_ms, const Turn& turn) {
+  if (Sabotaged(rules.lengthen_grants) || turn.now_ms < begun_ms) return 0;
+  return kLengthPerWait * (turn.now_ms - begun_ms);
 }
 
 // Grants reach no further than this, but for a millisecond at a time.
@@ -290,8 +295,7 @@ bool HeldGrants::AskAgain(Held& held, Prepares* asks, const Turn& turn) {
                             std::ranges::any_of(held.refused_by, is_linked);
   if (is_contested) held.least_ms = 0;
   if (is_contested || held.awaited.size() > 0) return false;
-  if (!Sabotaged(rules.lengthen_grants) && turn.now_ms > held.begun_ms)
-    held.least_ms = std::max(held.least_ms, kLengthPerWait * (turn.now_ms - held.begun_ms));
+  held.least_ms = std::max(held.least_ms, LengthAfterWaitMs(rules, held.begun_ms, turn));
   const bool is_same = held.asked.until > parts_.clock.Peek(turn.now_ms) &&
                        held.asked_epoch == view.dealt_epoch() &&
                        held.replicas.IsSameAs(view.ReplicasOf(held.vnode));
@@ -356,6 +360,8 @@ void HeldGrants::OnAnswered(uint32_t vnode, const Turn& turn) {
     if (since > held.since && !careless) held.since = since;
     if (held.same.Has(kSelf) && held.replicas.IsMajority(held.same)) held.fresh_since = held.since;
     held.until = held.asked.until;
+    held.least_ms =
+        std::max(held.least_ms, LengthAfterWaitMs(parts_.settings.rules, held.begun_ms, turn));
     due_ms_ = 0;
     return EndAsking(vnode, true, turn);
   }

@@ -23,6 +23,13 @@ bool Primary::IsFresh(const BaseRecords& base, uint32_t vnode) const {
 // The first touch of a key under an unbroken grant reads a quorum; from then on our own record is
 // known to be fresh.
 void Primary::NeedBase(Work& work, const Turn& turn) {
+  // A share of an aborted transaction would only hold up the next attempt.
+  Operation& first = *work.batch.front();
+  const std::string& decision = first.job.commands->decision;
+  if (!decision.empty() && !parts_.decisions.Find(decision).value_or(true)) {
+    if (!first.answered) replier_.AnswerNoQuorum(first, Outcome::kUnknown, 0, turn);
+    return End(work);
+  }
   const bool alone = work.replicas.size() == 1;
   const bool fresh = IsFresh(work.base, work.vnode);
   work.base.ForgetOthers();

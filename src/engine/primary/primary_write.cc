@@ -42,7 +42,10 @@ void Primary::Write(Work& work, std::vector<Change> changes, const Turn& turn) {
   };
   if (!NameChanges(parts_, work.base, std::move(changes), may_mark, alone, until, turn.now_ms,
                    &named)) {
-    return RunAgain(work, turn);  // the grant has run out meanwhile
+    if (until == UINT64_MAX || grants_.Has(work.vnode, turn)) return RunAgain(work, turn);
+    // The grant has run out meanwhile. If it is renewed without a break, the base is still fresh.
+    EndRound(work);
+    return NeedGrant(work, turn);
   }
   auto& [message, entries, patches, history] = named;
   if (!alone) {

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/number.h"
+#include "request/part.h"
 #include "routing/router.h"
 
 namespace kindred {
@@ -11,6 +12,7 @@ namespace {
 
 // A job with more may keep its primary from answering for a while.
 constexpr size_t kQuickKeysMax = 256;
+constexpr size_t kQuickSharesMax = 16;
 constexpr size_t kQuickBytesMax = size_t{256} << 10;
 
 // It may change most pages of a large collection, however short it is.
@@ -24,6 +26,11 @@ bool MayRemoveMany(const Commands::Command& command) {
 }
 
 bool MayTakeLong(const Commands& commands) {
+  if (const auto& part = commands.part) {
+    size_t keys = 0;
+    for (const Share& share : part->shares) keys += share.keys.size();
+    return part->shares.size() > kQuickSharesMax || keys >= kQuickKeysMax;
+  }
   const bool writes_many_pages =
       commands.list.size() == 1 &&
       (MakesCollection(*commands.list.front().row) || MayRemoveMany(commands.list.front()));
