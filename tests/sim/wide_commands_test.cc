@@ -120,20 +120,20 @@ std::string FetchOneValueOfTwo(uint64_t seed, const Rules& rules) {
 
 // Thirty MSETs of 300 keys on slow processors, and then a SET.
 std::string PassWideCommands(uint64_t seed, bool counts_in_full) {
-  constexpr size_t kClients = 30, kKeys = 300;
+  constexpr size_t kClients = 30, kMsetKeys = 300;
   WideWorld world(seed, 3, {});
   world.set_message_us(200);
   Admission admission;
   size_t done = 0;
   const auto send = [&](uint64_t client) {
     const size_t weight =
-        counts_in_full ? Admission::WeightOf({2 * kKeys, 10 * kKeys, kKeys, 256}) : 1;
+        counts_in_full ? Admission::WeightOf({2 * kMsetKeys, 10 * kMsetKeys, kMsetKeys, 256}) : 1;
     const Admission::Ticket ticket{weight, static_cast<uint8_t>(client), false, true};
     if (!admission.Admit(client, ticket)) return true;
     admission.Begin(client, ticket, world.NowMs(0));
     WideWorld::Words mset = {"mset"};
-    for (size_t i = 0; i < kKeys; ++i)
-      mset.insert(mset.end(), {std::to_string(client * kKeys + i), "v"});
+    for (size_t i = 0; i < kMsetKeys; ++i)
+      mset.insert(mset.end(), {std::to_string(client * kMsetKeys + i), "v"});
     world.CompoundCommand(0, {mset}, {}, 1000, [&, client](const std::string& reply) {
       admission.End(client, world.NowMs(0));
       done += reply == "+OK\r\n" ? 1 : 0;
