@@ -16,6 +16,7 @@ namespace {
 constexpr std::chrono::milliseconds kReclaimerLooksEvery(250);
 constexpr std::chrono::milliseconds kStepAgainAfter(20);
 constexpr std::chrono::seconds kIdleAfter(5);
+constexpr uint64_t kDeadPerWrittenOfDeletion = 4;
 // After a pass that has failed, as for lack of room, it rests so many times as long as that took.
 constexpr int kRestOfFailedPass = 4;
 constexpr std::chrono::seconds kRestOfFailedPassMax(60);
@@ -105,7 +106,7 @@ Reclaimer::Outcome Reclaimer::RunOnce(bool is_idle) {
 
 Reclaimer::Outcome Reclaimer::ReclaimIfDue() {
   Measure();
-  if (database_.has_snapshots()) return Outcome::kNothingDue;
+  if (AwaitsDeletion() || database_.has_snapshots()) return Outcome::kNothingDue;
   if (is_suspected_.exchange(false)) {
     for (Values* each : {&records_, &bodies_}) {
       each->owes_merge |= LevelShape::IsMostlyBlobs(each->bytes.tables, each->bytes.blobs,
@@ -120,6 +121,18 @@ Reclaimer::Outcome Reclaimer::ReclaimIfDue() {
   const bool records_done = !records_due || ReclaimValues(values);
   Measure();
   return hints_done && records_done ? Outcome::kDone : Outcome::kFailed;
+}
+
+bool Reclaimer::AwaitsDeletion() {
+  const uint64_t dead = records_.reported + bodies_.reported,
+                 written = database_.pace().committed();
+  const uint64_t died = dead - sampled_dead_, added = written - sampled_written_;
+  if (std::max(died, added) > settings_.memtable_bytes / 16) {
+    is_shrinking_ = died / kDeadPerWrittenOfDeletion > added;
+    sampled_dead_ = dead;
+    sampled_written_ = written;
+  }
+  return is_shrinking_ && !policy_.is_idle && policy_.TrashBytesMax() > 0;
 }
 
 uint64_t Reclaimer::DeadHintBytes() const {

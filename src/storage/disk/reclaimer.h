@@ -7,7 +7,8 @@
 // the blob files with the most garbage. Reports are estimates: each merge replaces them by
 // RocksDB's own count.
 //
-// It pauses while the store has a snapshot, which would keep the old values anyway.
+// It pauses while the store has a snapshot, which would keep the old values anyway. With enough
+// room it also waits for the end of a large deletion, or it would copy what is about to die.
 //
 // Threads: its own. Start, Stop and RunOnce are the owner's; all else is for any.
 #ifndef KINDRED_DISK_RECLAIMER_H_
@@ -76,6 +77,7 @@ class Reclaimer final : private ReclaimPass::Owner {
   void Run();
   bool Sleep(Clock::duration time);  // false: it is to stop
   Outcome ReclaimIfDue();
+  bool AwaitsDeletion();
   uint64_t DeadHintBytes() const;
   bool AreHintsDue() const;
   bool ReclaimValues(Values& values);
@@ -112,6 +114,8 @@ class Reclaimer final : private ReclaimPass::Owner {
   uint64_t pending_bytes_ = 0;  // of those files, which count as freed but are still there
   uint64_t lowest_bytes_ = UINT64_MAX;  // of the records, since a pass has been due
   uint64_t debt_bytes_ = 0;
+  bool is_shrinking_ = false;  // far more has died than was written, up to these two counts
+  uint64_t sampled_dead_ = 0, sampled_written_ = 0;
 
   std::thread thread_;  // of the owner
 };

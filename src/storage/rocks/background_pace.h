@@ -62,6 +62,7 @@ class BackgroundPace : public rocksdb::CompactionFilterFactory {
   void Rest();
 
   void NoteCommitted(uint64_t bytes) { committed_.fetch_add(bytes, std::memory_order_relaxed); }
+  uint64_t committed() const { return committed_.load(std::memory_order_relaxed); }
 
   // How often background work has rested.
   uint64_t rests() const { return rests_.load(std::memory_order_relaxed); }

@@ -208,6 +208,17 @@ TEST_P(ReclaimerTest, FilesThatAreWhollyDeadGoWithoutACopy) {
   EXPECT_EQ(reclaimer_->dead_bytes(), 0u);
 }
 
+TEST_P(ReclaimerTest, ALongDeletionCopiesNothingThatIsAboutToDie) {
+  Load(kKeys / 4);
+  for (const uint64_t nth : {3, 2, 1}) {
+    DeleteEvery(nth);
+    Reclaim(/*is_idle=*/false);
+  }
+  Reclaim();
+  EXPECT_EQ(Kept(), 0u);
+  EXPECT_EQ(reclaimer_->relocated_bytes(), 0u);
+}
+
 TEST_P(ReclaimerTest, ValuesInTablesAreFreedToo) {
   Load(kKeys, 2000);
   for (uint64_t number = 0; number < kKeys; ++number) Set(number, 10);  // as tombstones do
@@ -307,7 +318,7 @@ TEST_P(ReclaimerTest, GrowthDuringAPassSlowsWritersDownButADeletionDoesNot) {
   DeleteEvery(2);
   double pressure = 0;
   on_step_ = [&] { pressure = std::max(pressure, reclaimer_->pressure()); };
-  EXPECT_EQ(reclaimer_->RunOnce(false), Outcome::kDone);
+  EXPECT_EQ(reclaimer_->RunOnce(true), Outcome::kDone);
   EXPECT_EQ(pressure, 0);
   for (uint64_t number = 0; number < 400; ++number) Set(number % 4 == 0 ? number : number % 30);
   Reclaim();
