@@ -279,9 +279,9 @@ TEST(Snapshots, HoldWholeTransactionsAndAllAcknowledgedWrites) {
 }
 
 TEST(Snapshots, AreWholeWithTheBodiesOfEarlierOnes) {
-  constexpr int kSeeds = 30;
+  constexpr int kIncrementalSeeds = 30;
   int checked = 0, bodies_read = 0, bodies_kept = 0;
-  for (int seed = 1; seed <= kSeeds; ++seed) {
+  for (int seed = 1; seed <= kIncrementalSeeds; ++seed) {
     WorldOptions options = SnapshotWorld(seed);
     options.headers = true;
     const SnapshotStory story(seed, options, /*is_incremental=*/true);
@@ -290,9 +290,9 @@ TEST(Snapshots, AreWholeWithTheBodiesOfEarlierOnes) {
     bodies_read += story.bodies_read;
     bodies_kept += story.bodies_kept;
   }
-  EXPECT_GT(checked, 2 * kSeeds);
-  EXPECT_GT(bodies_read, kSeeds);
-  EXPECT_GT(bodies_kept, kSeeds);
+  EXPECT_GT(checked, 2 * kIncrementalSeeds);
+  EXPECT_GT(bodies_read, kIncrementalSeeds);
+  EXPECT_GT(bodies_kept, kIncrementalSeeds);
 }
 
 testing::AssertionResult SnapshotsFailWithout(Rule Rules::*rule) {
