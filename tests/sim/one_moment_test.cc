@@ -41,7 +41,10 @@ class MomentStory {
     calls.push_back({multi, world.now_us()});
     ++open_;
     const auto done = [this, number, then](const std::string& reply) {
-      if (reply.starts_with('-')) {
+      const bool is_refused = reply.starts_with("-NOQUORUM") && !reply.ends_with("take effect\r\n");
+      if (is_refused && lacks_majority()) {
+        calls[number] = {{}, calls[number].start, world.now_us()};  // it must have no effect
+      } else if (reply.starts_with('-')) {
         error_ = calls[number].commands[0].words[0] + ": " + reply;
       } else {
         calls[number].reply = reply;
@@ -91,8 +94,7 @@ class MomentStory {
     op.Wait(seconds);
     is_over_ = true;
     if (!op.WaitUntil([this] { return open_ == 0; }, 10)) return "a command hangs";
-    const std::string wrong = CheckStoreHistory(calls);
-    return wrong.empty() ? error_ : wrong;
+    return error_.empty() ? CheckStoreHistory(calls) : error_;
   }
 
   // Until a message of this kind is sent.
@@ -118,6 +120,7 @@ class MomentStory {
   Operator op;
   World& world = op.world();
   std::vector<StoreCall> calls;
+  std::function<bool()> lacks_majority = [] { return false; };
 
  private:
   static WorldOptions Varied(uint64_t seed, WorldOptions options) {
@@ -292,6 +295,7 @@ std::string NodeJoins(uint64_t seed, const Rules& rules) {
   // The members' links to it come up a moment after it has joined.
   for (size_t node = 0; node < members; ++node)
     story.world.SetLinkFault(node, members, {.refuses = true});
+  story.lacks_majority = [&] { return members == 1 && !story.world.IsLinked(0, 1); };
   story.op.Join(members, 0);
   if (!story.op.WaitUntil([&] { return story.op.view(0).members().size() > members; }, 2))
     return "it has not joined";
@@ -333,7 +337,7 @@ void ExpectOneMoment(std::string (*story)(uint64_t, const Rules&)) {
   const char* const seeds = std::getenv("MOMENT_SEEDS");  // NOLINT(concurrency-mt-unsafe)
   for (uint64_t seed = 1; seed <= (seeds == nullptr ? 4 : std::stoull(seeds)); ++seed) {
     const std::string wrong = story(seed, {});
-    ASSERT_TRUE(wrong.empty()) << "seed " << seed << ": " << wrong;
+    EXPECT_TRUE(wrong.empty()) << "seed " << seed << ": " << wrong;
   }
 }
 
