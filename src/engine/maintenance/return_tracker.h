@@ -58,7 +58,7 @@ class ReturnTracker {
   const Deps deps_;
   SyncState own_;
   std::map<Peer, uint64_t> heard_ms_;  // the last heartbeat
-  uint64_t present_ms_ = 0;            // until when it counts as getting the cluster's writes
+  uint64_t present_ms_ = 0;            // when it last got the cluster's writes
   uint64_t awaits_clients_until_ms_ = 0;
   bool has_begun_pass_ = false;
   std::map<Peer, bool> was_ahead_;  // at its first heartbeat since the return
