@@ -40,9 +40,9 @@ class MomentStory {
     const size_t number = calls.size();
     calls.push_back({multi, world.now_us()});
     ++open_;
-    const auto done = [this, number, then](const std::string& reply) {
+    const auto done = [this, number, then, lacked = lacks_majority()](const std::string& reply) {
       const bool is_refused = reply.starts_with("-NOQUORUM") && !reply.ends_with("take effect\r\n");
-      if (is_refused && lacks_majority()) {
+      if (is_refused && (lacked || lacks_majority())) {
         calls[number] = {{}, calls[number].start, world.now_us()};  // it must have no effect
       } else if (reply.starts_with('-')) {
         error_ = calls[number].commands[0].words[0] + ": " + reply;
