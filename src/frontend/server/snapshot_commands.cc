@@ -135,9 +135,9 @@ constexpr SessionCommand kSnapshotCommands[] = {
              .since = "0.2.0",
              .group = "server",
              .complexity = "O(count)",
-             .arguments = "action=BEGIN|NEXT|HEADERS|BODIES|INDEXES|DONE|RESTORED|HISTORY [PARTIAL] "
-                          "[count:integer] [slots={from:integer "
-                          "until:integer}] [unix-time:integer] [checksum]",
+             .arguments = "action=BEGIN|NEXT|HEADERS|BODIES|INDEXES|DONE|RESTORED|HISTORY "
+                          "[PARTIAL] [count:integer] [slots={from:integer until:integer}] "
+                          "[unix-time:integer] [checksum]",
              .tips = "nondeterministic_output"},
      .run = SnapshotAtSession,
      .at_node = SnapshotAtNode},

@@ -88,7 +88,7 @@ TEST_F(GroupsOfUnknownOutcome, AreConcludedBeforeAnythingElseIsDoneWithTheirKeys
 
 TEST_F(GroupsOfUnknownOutcome, AreConcludedAlsoIfNobodyTouchesThem) {
   TimeOut();
-  for (int i = 0; i < 3; ++i) {
+  for (int i = 0; i < 2; ++i) {
     now_ms_ += 1000;
     node_->OnTick(now_ms_);
     GrantAll();
