@@ -37,7 +37,8 @@ absl::Status BackupNodes::Find(const std::string& address) {
   auto members = face.ok() ? AskForMembers(*face) : face.status();
   if (!members.ok() || members->size() == 1) return absl::OkStatus();
   // The one that has answered is listed too, because the address may be that of a load balancer.
-  std::ranges::stable_partition(*members, [](const Member& each) { return !each.is_asked; });
+  std::stable_partition(members->begin(), members->end(),
+                        [](const Member& each) { return !each.is_asked; });
   for (const Member& member : *members) {
     if (member.cluster_face.port != 0) nodes_.push_back(member.cluster_face);
   }

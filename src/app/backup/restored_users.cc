@@ -85,8 +85,8 @@ RestoredUsers RestoredUsers::Plan(const std::string& of_backup, const std::strin
     rules.insert(rules.begin(), {"ACL", "SETUSER", name, "reset"});
     plan.commands.push_back(rules);
   }
-  std::ranges::stable_partition(plan.commands,
-                                [&](const auto& command) { return command[2] != own_user; });
+  std::stable_partition(plan.commands.begin(), plan.commands.end(),
+                        [&](const auto& command) { return command[2] != own_user; });
   for (const auto& [outcome, list] : names)
     plan.sentences.push_back(kUserOutcomeTexts[static_cast<size_t>(outcome)] +
                              absl::StrJoin(list, ", "));

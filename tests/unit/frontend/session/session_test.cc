@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "server/command_families.h"
+#include "session/transaction.h"
 #include "tests/fixtures/session_world.h"
 #include "topology/planner.h"
 
@@ -544,9 +545,13 @@ TEST_F(SessionTest, ClientsAreListedWithTheirTransactions) {
 }
 
 TEST_F(SessionTest, ATransactionHasABound) {
-  std::string many = "MULTI\r\n";
-  for (int i = 0; i < 16385; ++i) many += "PING\r\n";
-  const std::string replies = Say(many);
+  constexpr size_t kAtOnce = 10'000;
+  std::string many;
+  for (size_t i = 0; i < kAtOnce; ++i) many += "PING\r\n";
+  Say("MULTI\r\n");
+  for (size_t queued = 0; queued < kQueuedCommandsMax; queued += kAtOnce)
+    ASSERT_TRUE(Say(many).ends_with("+QUEUED\r\n")) << queued;
+  const std::string replies = Say("PING\r\n");
   EXPECT_TRUE(replies.ends_with("commands, bytes or watched keys\r\n")) << replies.substr(0, 100);
   EXPECT_TRUE(Say("EXEC\r\n")
                   .ends_with("-EXECABORT Transaction discarded because of previous errors.\r\n"));
