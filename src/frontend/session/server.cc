@@ -603,7 +603,7 @@ void Server::FillCluster(InfoFacts* facts) {
   facts->nodes = view->members().size();
   for (Peer peer : view->members()) facts->nodes_alive += view->alive(peer) ? 1 : 0;
   for (Peer peer : view->members()) facts->nodes_catching_up += view->IsCatchingUp(peer) ? 1 : 0;
-  facts->is_catching_up = view->IsCatchingUp(kSelf);
+  facts->is_catching_up = view->sync_state(kSelf).is_catching_up;  // also while isolated
   facts->vnodes = view->topology().vnode_count();
   facts->is_moving = view->topology().is_moving();
   facts->is_filling = IsFilling(shared_);

@@ -23,7 +23,7 @@ def until_caught_up(cluster, seconds=60):
     def is_done(server):
         facts = info(server, "kindred")
         return (facts["nodes_alive"], facts.get("nodes_catching_up", "0"),
-                facts["vnodes_to_compare"]) == ("3", "0", "0")
+                facts.get("catching_up", "0"), facts["vnodes_to_compare"]) == ("3", "0", "0", "0")
 
     deadline = time.monotonic() + seconds
     while not (cluster[2].answers() and all(is_done(server) for server in cluster)):
