@@ -152,7 +152,7 @@ class MomentStory {
       request.db = db;
       request.commands.push_back({request.row, request.args, db});
     }
-    if (request.multi || request.row->name == "move")
+    if (request.multi || views.front().front() == "move")
       return world.node(node).SubmitCompound(request, world.NowMs(node), done);
     request.commands.clear();
     world.node(node).Submit(request, world.NowMs(node), done);
