@@ -36,7 +36,7 @@ def test_a_flood_of_short_lived_keys_expires_whole_through_a_crash(directory):
                 cluster[2].kill()
             if turn == 6:
                 cluster[2].start()
-        cluster.wait_ready(90.0)
+        cluster.wait_ready(caught_up=False)
         # Each primary counts a key until its sweeper has found it.
         wait_until(lambda: client("dbsize") == 10, 90.0, "only the lasting keys are counted")
         assert client("exists", *range(10)) == 10
