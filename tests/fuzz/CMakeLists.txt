@@ -63,7 +63,7 @@ kindred_fuzzer(json_path base/bytes.cc base/splices.cc json/json_value.cc json/j
   json/json_lookup.cc json/json_matches.cc json/regex_*.cc)
 kindred_fuzzer(search_query base/bytes.cc base/glob.cc base/number.cc resp/double_text.cc
   resp/reply_writer.cc geo/geo_point.cc text schema/argument_reader.cc schema/index_*.cc
-  schema/terms.cc query aggregate/cell.cc aggregate/expression*.cc)
+  schema/terms.cc query schema/cell.cc schema/expression*.cc)
 kindred_fuzzer(lua_formats base/bytes.cc lua/api.cc lua/meter.cc lua/msgpack_library.cc
   lua/struct_library.cc lua/json_library.cc lua/json_encoder.cc lua/json_decoder.cc)
 

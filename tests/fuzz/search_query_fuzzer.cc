@@ -7,11 +7,11 @@
 #include <string_view>
 #include <vector>
 
-#include "aggregate/expression.h"
 #include "base/bytes.h"
 #include "base/check.h"
 #include "query/matcher.h"
 #include "query/query_parser.h"
+#include "schema/expression.h"
 #include "schema/terms.h"
 #include "tree/tree_stop.h"
 

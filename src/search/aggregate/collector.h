@@ -8,8 +8,8 @@
 #include <cstdint>
 #include <vector>
 
-#include "aggregate/cell.h"
 #include "base/bytes.h"
+#include "schema/cell.h"
 #include "schema/deadline.h"
 
 namespace kindred::search {

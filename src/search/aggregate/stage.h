@@ -8,8 +8,8 @@
 #include <optional>
 #include <vector>
 
-#include "aggregate/expression.h"
 #include "aggregate/row_groups.h"
+#include "schema/expression.h"
 
 namespace kindred::search {
 

@@ -9,8 +9,8 @@
 #include <string_view>
 
 #include "absl/functional/function_ref.h"
-#include "aggregate/cell.h"
 #include "index/evaluator.h"
+#include "schema/cell.h"
 
 namespace kindred::search {
 

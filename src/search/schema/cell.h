@@ -4,8 +4,8 @@
 //   row  := count:varint cell*
 //
 // Plain values.
-#ifndef KINDRED_AGGREGATE_CELL_H_
-#define KINDRED_AGGREGATE_CELL_H_
+#ifndef KINDRED_SCHEMA_CELL_H_
+#define KINDRED_SCHEMA_CELL_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -63,4 +63,4 @@ Row ReadRow(ByteReader& in, size_t width);
 
 }  // namespace kindred::search
 
-#endif  // KINDRED_AGGREGATE_CELL_H_
+#endif  // KINDRED_SCHEMA_CELL_H_

@@ -4,8 +4,8 @@
 //   operand := number | string | NULL | "@" name | "$" name | name "(" arguments ")" | "(" ... ")"
 //
 // A plain value.
-#ifndef KINDRED_AGGREGATE_EXPRESSION_H_
-#define KINDRED_AGGREGATE_EXPRESSION_H_
+#ifndef KINDRED_SCHEMA_EXPRESSION_H_
+#define KINDRED_SCHEMA_EXPRESSION_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -15,8 +15,8 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
-#include "aggregate/expression_functions.h"
 #include "schema/deadline.h"
+#include "schema/expression_functions.h"
 
 namespace kindred::search {
 
@@ -41,4 +41,4 @@ struct Expression {
 
 }  // namespace kindred::search
 
-#endif  // KINDRED_AGGREGATE_EXPRESSION_H_
+#endif  // KINDRED_SCHEMA_EXPRESSION_H_

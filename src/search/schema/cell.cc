@@ -1,4 +1,4 @@
-#include "aggregate/cell.h"
+#include "schema/cell.h"
 
 #include <algorithm>
 #include <bit>

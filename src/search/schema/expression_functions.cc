@@ -1,4 +1,4 @@
-#include "aggregate/expression_functions.h"
+#include "schema/expression_functions.h"
 
 #include <algorithm>
 #include <cmath>

@@ -1,11 +1,11 @@
 // The functions and operators of APPLY and FILTER. Constant data; any thread.
-#ifndef KINDRED_AGGREGATE_EXPRESSION_FUNCTIONS_H_
-#define KINDRED_AGGREGATE_EXPRESSION_FUNCTIONS_H_
+#ifndef KINDRED_SCHEMA_EXPRESSION_FUNCTIONS_H_
+#define KINDRED_SCHEMA_EXPRESSION_FUNCTIONS_H_
 
 #include <cstddef>
 #include <string_view>
 
-#include "aggregate/cell.h"
+#include "schema/cell.h"
 
 namespace kindred::search {
 
@@ -22,4 +22,4 @@ const ExpressionFunction& FindExpressionFunction(std::string_view name);
 
 }  // namespace kindred::search
 
-#endif  // KINDRED_AGGREGATE_EXPRESSION_FUNCTIONS_H_
+#endif  // KINDRED_SCHEMA_EXPRESSION_FUNCTIONS_H_

@@ -1,4 +1,4 @@
-#include "aggregate/expression.h"
+#include "schema/expression.h"
 
 #include <algorithm>
 #include <charconv>
