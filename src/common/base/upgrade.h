@@ -12,7 +12,8 @@ inline constexpr uint8_t kFormatBeforeFinalize = 5;
 inline constexpr uint8_t kFormatAfterFinalize = 6;
 
 inline constexpr std::string_view kFinalizeEnables =
-    "data format 6 (headers beside large records so that scans and repair do not read values)";
+    "data format 6 (headers beside large records so that scans and repair do not read values, "
+    "and faster search indexes)";
 
 }  // namespace kindred
 

@@ -30,7 +30,7 @@ struct IndexBuild {
   std::string next = {};  // the record key at which the walk goes on
 };
 
-using IndexBuilds = std::map<uint64_t, IndexBuild>;  // by id
+using IndexBuilds = std::map<uint64_t, IndexBuild>;  // by IndexDefinition::data_id
 
 std::string EncodeBuilds(const IndexBuilds& builds);
 std::optional<IndexBuilds> DecodeBuilds(std::string_view bytes);

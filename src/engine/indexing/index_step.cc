@@ -36,7 +36,7 @@ void IndexStep::IndexMarked() {
   for (Key& key : keys_)
     key.result = documents.bytes > kStepBytesMax ? Result::kUnread
                                                  : Read(key.record_key, nullptr, &documents);
-  Update(snapshot_->catalogs.All(), documents);
+  Update(snapshot_->stored, documents);
 }
 
 void IndexStep::IndexStored(const DbIndex& index, const std::string& from, size_t keys_max) {
@@ -69,7 +69,8 @@ IndexStep::Result IndexStep::Read(std::string_view record_key, const Entry* scan
   OwnDocuments::Read read = own_.Of(fields.key, fields.db, scanned);
   if (!read.is_whole) return Result::kLacksPages;
   documents->bytes += read.bytes;
-  documents->by_db[fields.db].push_back({std::string(fields.key), std::move(read.document)});
+  documents->by_db[fields.db].push_back(
+      {std::string(fields.key), std::move(read.document), view_->topology().SlotOf(fields.key)});
   return known->second = read.is_in_flight ? Result::kInFlight : Result::kIndexed;
 }
 

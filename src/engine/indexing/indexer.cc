@@ -52,7 +52,7 @@ void Indexer::GoOn(const Turn& turn) {
   if (snapshot_ != deps_.indexes.Current()) return FollowDefinitions(turn);
   if (turn.view->sync_state(kSelf).is_catching_up) {
     CountRound();
-    is_loaded_ = std::ranges::none_of(indexes_, [this](const DbIndex& index) {
+    is_loaded_ = std::ranges::none_of(snapshot_->catalogs.All(), [this](const DbIndex& index) {
       return deps_.indexes.vectors().NeedsLoading(*index.definition);
     });
   }
@@ -66,7 +66,7 @@ void Indexer::GoOn(const Turn& turn) {
 // A build begins when this step's batch is durable. So it finds all that was stored without a mark.
 void Indexer::FollowDefinitions(const Turn& turn) {
   snapshot_ = deps_.indexes.Current();
-  indexes_ = snapshot_->catalogs.All();
+  indexes_ = snapshot_->stored;
   deps_.indexes.MarkKeysOf(snapshot_);
   is_built_ = indexes_.empty();
   if (indexes_.empty() && builds_.empty()) return;
@@ -74,10 +74,10 @@ void Indexer::FollowDefinitions(const Turn& turn) {
   IndexBuilds dropped = std::exchange(builds_, {});
   std::vector<uint64_t> ids;
   for (const auto& [db, index] : indexes_) {
-    builds_.insert(dropped.extract(index->id));
-    IndexBuild& build = builds_[index->id];
+    builds_.insert(dropped.extract(index->data_id()));
+    IndexBuild& build = builds_[index->data_id()];
     if (build.revision != index->revision) build = {index->revision, build.built_fields};
-    ids.push_back(index->id);
+    ids.push_back(index->data_id());
   }
   const auto commit = [this, dropped](const Turn& then) {
     Batch batch;
@@ -179,7 +179,7 @@ bool Indexer::BeginBackground(const Turn& turn) {
       LoadVectors(index, turn);
       return true;
     }
-    if (!builds_[index.definition->id].is_done && !deps_.disk.full()) {
+    if (!builds_[index.definition->data_id()].is_done && !deps_.disk.full()) {
       Build(index, turn);
       return true;
     }
@@ -188,7 +188,7 @@ bool Indexer::BeginBackground(const Turn& turn) {
 }
 
 void Indexer::Build(const DbIndex& index, const Turn& turn) {
-  const uint64_t id = index.definition->id;
+  const uint64_t id = index.definition->data_id();
   const size_t keys_max = std::max(build_keys_[id], kStepKeysMin);
   const auto step = NewStep({}, turn);
   const auto commit = [this, step, index, id, keys_max](const Turn& then) {
@@ -258,7 +258,9 @@ void Indexer::CommitBuilds(Batch batch, const Turn& turn) {
   batch.Put(Column::kSearch, kIndexBuildsKey, EncodeBuilds(builds_));
   const auto publish = [this](const Turn& then) {
     deps_.indexes.set_builds(builds_);
-    is_built_ = std::ranges::all_of(builds_, [](const auto& each) { return each.second.is_done; });
+    is_built_ = std::ranges::all_of(snapshot_->catalogs.All(), [this](const DbIndex& index) {
+      return builds_[index.definition->data_id()].is_done;
+    });
     End(then);
   };
   deps_.waits.UntilDurable(deps_.store.Commit(std::move(batch)), publish, turn);

@@ -40,14 +40,32 @@ Catalogs Indexes::Decode(std::string_view section) const {
   return Catalogs::Decode(section, deps_.flushes.flushed());
 }
 
+Indexes::Snapshot Indexes::WithFormats(Catalogs catalogs, bool is_finalized) const {
+  const auto was_built = [this](const search::Catalog::Definition& index) {
+    const auto build = builds_.find(index->data_id());
+    return build != builds_.end() && build->second.built_fields > 0;
+  };
+  std::vector<DbIndex> stored;
+  for (const auto& [db, numbered] : catalogs.All()) {
+    if (is_finalized) stored.push_back({db, numbered});
+    const auto keyed = search::InFormat(numbered, search::IndexFormat::kKeyed);
+    if (is_finalized && (was_built(numbered) || !was_built(keyed))) continue;
+    stored.push_back({db, keyed});
+    catalogs[db].SetFormat(keyed->id, keyed->format);
+  }
+  return {catalogs, std::move(stored), catalogs.Prefixes(), snapshot_->version + 1};
+}
+
 std::shared_ptr<const Indexes::Snapshot> Indexes::Current() {
   std::lock_guard lock(mutex_);
-  uint64_t inputs = deps_.roster.generation();
-  for (uint8_t db = 0; db < kDatabases; ++db) inputs += deps_.flushes.flushed(db);
+  std::pair<uint64_t, bool> inputs = {deps_.roster.generation(), deps_.cluster.is_finalized()};
+  for (uint8_t db = 0; db < kDatabases; ++db) inputs.first += deps_.flushes.flushed(db);
   if (std::exchange(inputs_, inputs) == inputs) return snapshot_;
-  const Catalogs next = Decode(deps_.roster.snapshot().roster->indexes());
-  if (next.Encode() != snapshot_->catalogs.Encode())
-    snapshot_ = std::make_shared<Snapshot>(Snapshot{next, next.Prefixes(), snapshot_->version + 1});
+  Snapshot next = WithFormats(Decode(deps_.roster.snapshot().roster->indexes()), inputs.second);
+  const auto data_id = [](const DbIndex& index) { return index.definition->data_id(); };
+  if (next.catalogs.Encode() != snapshot_->catalogs.Encode() ||
+      !std::ranges::equal(next.stored, snapshot_->stored, {}, data_id, data_id))
+    snapshot_ = std::make_shared<Snapshot>(std::move(next));
   return snapshot_;
 }
 
@@ -60,9 +78,9 @@ void Indexes::MarkKeysOf(const std::shared_ptr<const Snapshot>& snapshot) {
   }
 }
 
-IndexBuild Indexes::BuildOf(uint64_t index_id) const {
+IndexBuild Indexes::BuildOf(uint64_t data_id) const {
   std::lock_guard lock(mutex_);
-  const auto found = builds_.find(index_id);
+  const auto found = builds_.find(data_id);
   return found == builds_.end() ? IndexBuild() : found->second;
 }
 
@@ -73,6 +91,10 @@ IndexBuilds Indexes::builds() const {
 
 void Indexes::set_builds(IndexBuilds builds) {
   std::lock_guard lock(mutex_);
+  const auto built = [](const auto& each) {
+    return std::pair(each.first, each.second.built_fields);
+  };
+  if (!std::ranges::equal(builds, builds_, {}, built, built)) inputs_.reset();
   builds_ = std::move(builds);
 }
 
@@ -80,7 +102,8 @@ std::vector<Indexes::Status> Indexes::Statuses() {
   std::vector<Status> statuses;
   for (const DbIndex& each : Current()->catalogs.All()) {
     const search::IndexDefinition& index = *each.definition;
-    statuses.push_back({each, BuildOf(index.id).FractionOf(index), vectors_.BytesOf(index.id)});
+    statuses.push_back(
+        {each, BuildOf(index.data_id()).FractionOf(index), vectors_.BytesOf(index.data_id())});
   }
   return statuses;
 }

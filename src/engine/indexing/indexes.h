@@ -1,7 +1,10 @@
 // What all loops and workers of a node share of its search indexes: the definitions that are in
 // force, how far each is built, and the vectors in memory (docs/internals/search.md).
 //
-// Any thread; one lock, under which the roster's may be taken.
+// An index has the keyed format until the cluster is finalized. Then it gets a *successor* in the
+// numbered format, which is built like any new index, and takes its place when that is durable.
+//
+// Any thread; one lock, under which the roster's and the cluster's may be taken.
 #ifndef KINDRED_INDEXING_INDEXES_H_
 #define KINDRED_INDEXING_INDEXES_H_
 
@@ -9,13 +12,16 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "command/row.h"
 #include "indexing/catalogs.h"
 #include "indexing/index_builds.h"
 #include "request/settings.h"
+#include "state/cluster_state.h"
 #include "state/current_roster.h"
 #include "state/flush_watermarks.h"
 #include "state/stripes.h"
@@ -32,9 +38,11 @@ class Indexes {
     Stripes& stripes;
     const FlushWatermarks& flushes;
     const CurrentRoster& roster;
+    const ClusterState& cluster;
   };
   struct Snapshot {
-    Catalogs catalogs;
+    Catalogs catalogs;            // each index in the format that answers
+    std::vector<DbIndex> stored;  // those, and their successors
     IndexedPrefixes prefixes;
     uint64_t version = 0;  // grows with each change
   };
@@ -63,7 +71,7 @@ class Indexes {
   void MarkKeysOf(const std::shared_ptr<const Snapshot>& snapshot);
 
   // As far as that is durable.
-  IndexBuild BuildOf(uint64_t index_id) const;
+  IndexBuild BuildOf(uint64_t data_id) const;
   IndexBuilds builds() const;
   void set_builds(IndexBuilds builds);
 
@@ -88,6 +96,7 @@ class Indexes {
  private:
   void RestoreMarks(const Topology& topology);
   void RestoreBuilds();
+  Snapshot WithFormats(Catalogs catalogs, bool is_finalized) const;  // REQUIRES: mutex_
 
   const Deps deps_;
   search::VectorCache vectors_;
@@ -96,7 +105,8 @@ class Indexes {
 
   mutable std::mutex mutex_;
   std::shared_ptr<const Snapshot> snapshot_;  // guarded by mutex_, as all below
-  uint64_t inputs_ = 0;                       // changes with the roster and with each flush
+  // The first changes with the roster and with each flush. The second: the cluster is finalized.
+  std::optional<std::pair<uint64_t, bool>> inputs_;
   IndexBuilds builds_;
 };
 

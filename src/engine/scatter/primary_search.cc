@@ -34,10 +34,12 @@ PrimarySearch::PrimarySearch(const Deps& deps, SearchAsk ask,
       search_(std::move(search)),
       then_(std::move(then)) {}
 
+// When the index changes its format, the data in the former one is deleted.
 bool PrimarySearch::HasIndex() {
   indexes_ = parts_.indexes.Current();
-  index_ = indexes_->catalogs[ask_.db].FindById(ask_.index);
-  return index_ != nullptr && index_->revision == ask_.revision;
+  const auto before = std::exchange(index_, indexes_->catalogs[ask_.db].FindById(ask_.index));
+  return index_ != nullptr && index_->revision == ask_.revision &&
+         (before == nullptr || before->format == index_->format);
 }
 
 void PrimarySearch::Begin(const Turn& turn) {
@@ -48,7 +50,7 @@ void PrimarySearch::Begin(const Turn& turn) {
       std::ranges::adjacent_find(ask_.vnodes, std::greater_equal()) == ask_.vnodes.end();
   if (!are_valid || !HasIndex() || !parts_.clock.knows_time() || turn.view->has_left())
     return End(What::kAskAgain, {}, turn);
-  const IndexBuild build = parts_.indexes.BuildOf(ask_.index);
+  const IndexBuild build = parts_.indexes.BuildOf(index_->data_id());
   fraction_built_ = build.FractionOf(*index_);
   const bool is_new = turn.time_ms < MsOfTime(ask_.index) + kNewIndexMs;
   const bool needs_build = (is_new || !SameWord(ask_.args.front(), "ft.info")) &&
@@ -138,7 +140,8 @@ void PrimarySearch::Run(SearchWorkers::Seat& seat) {
 bool PrimarySearch::IsWanted(std::string_view record_key) const {
   const RecordKeyFields fields = *SplitRecordKey(record_key);
   if (fields.db != ask_.db || !index_->Covers(fields.key)) return false;
-  return vnodes_.empty() ||
+  // The two slots differ for a record that was deleted before a change of `colocate`.
+  return vnodes_.empty() || vnodes_[view_->topology().VnodeOf(fields.slot)] ||
          vnodes_[view_->topology().VnodeOf(view_->topology().SlotOf(fields.key))];
 }
 
@@ -191,7 +194,7 @@ bool PrimarySearch::ReadMarked() {
 }
 
 void PrimarySearch::Answer(SearchWorkers::Seat& seat) {
-  if (search_ == nullptr) {
+  if (search_ == nullptr || search_->format() != index_->format) {
     const std::vector<std::string_view> args(ask_.args.begin(), ask_.args.end());
     auto parsed = search::Search::Parse(index_, args);
     if (!parsed.ok()) {
@@ -205,6 +208,9 @@ void PrimarySearch::Answer(SearchWorkers::Seat& seat) {
   const auto accepts = [&](std::string_view key) {
     return vnodes_.empty() || vnodes_[topology.VnodeOf(topology.SlotOf(key))];
   };
+  const auto accepts_slot = [&](uint16_t slot) {
+    return vnodes_.empty() || vnodes_[topology.VnodeOf(slot)];
+  };
   parts_.store.ReadColumn(Column::kSearch, [&](ColumnSnapshot& snapshot) {
     StoredIndexReader reader(snapshot);
     answer_ = search_->Answer(
@@ -215,7 +221,8 @@ void PrimarySearch::Answer(SearchWorkers::Seat& seat) {
          .now_ms = Sabotaged(rules.search_expiry) ? 0 : time_ms_,
          .time_min = Sabotaged(rules.search_flushes) ? 0 : parts_.flushes.flushed(ask_.db) + 1,
          .is_late = [&] { return is_late_ || parts_.indexes.is_stopped() || !seat.Spend(); },
-         .fraction_built = fraction_built_});
+         .fraction_built = fraction_built_,
+         .accepts_slot = accepts_slot});
   });
 }
 

@@ -38,7 +38,7 @@ Evaluator::Evaluator(const IndexDefinition& index, const Query& query, const Ind
       query_(query),
       view_(view),
       deadline_(view.is_late),
-      keys_(index.id),
+      keys_(index.data_id()),
       postings_(index, view.reader, deadline_),
       distances_(query.vectors.size()) {
   for (const VectorClause& clause : query.vectors)

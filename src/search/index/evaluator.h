@@ -39,6 +39,7 @@ class Evaluator {
   // Of the document that is being visited.
   std::string_view key() const { return key_; }
   IndexRow& row();
+  std::optional<std::string_view> ValueOf(size_t field) { return row().ValueOf(field); }
   double Score();
   std::optional<double> DistanceTo(size_t clause);
 

@@ -28,6 +28,8 @@ struct IndexView {
   std::function<bool()> is_late;
   // For FT.INFO: below 1 while existing keys are still being indexed.
   double fraction_built = 1;
+  // What `accepts` says of all keys in a slot. Null if that is not the same for all of them.
+  std::function<bool(uint16_t slot)> accepts_slot = nullptr;
 };
 
 }  // namespace kindred::search

@@ -53,7 +53,7 @@ class Updater {
         reader_(reader),
         batch_(batch),
         vectors_(vectors),
-        keys_(index.id),
+        keys_(index.data_id()),
         analyzer_(index) {}
 
   void Update(const KeyedDocument& keyed) {
@@ -139,7 +139,7 @@ void UpdateIndex(const IndexDefinition& index, std::span<const KeyedDocument> do
 
 void LoadVectors(const IndexDefinition& index, size_t count_max, IndexReader& reader,
                  VectorCache& vectors) {
-  IndexKeys keys(index.id);
+  IndexKeys keys(index.data_id());
   for (size_t field = 0; field < index.fields.size(); ++field) {
     if (index.fields[field].type != FieldType::kVector) continue;
     vectors.Renew(index, field);

@@ -25,7 +25,7 @@ using VisitPosting = absl::FunctionRef<bool(std::string_view key, const Lifetime
 class PostingReader {
  public:
   PostingReader(const IndexDefinition& index, IndexReader& reader, Deadline& deadline)
-      : index_(index), reader_(reader), deadline_(deadline), keys_(index.id) {}
+      : index_(index), reader_(reader), deadline_(deadline), keys_(index.data_id()) {}
 
   // It takes a step for each posting that it looks at, and ends when `*steps_left` is 0.
   bool Read(const Condition& leaf, VisitPosting visit, size_t* steps_left = nullptr);

@@ -30,7 +30,7 @@ VectorSearch::VectorSearch(const IndexDefinition& index, const VectorClause& cla
       clause_(clause),
       reader_(view.reader),
       deadline_(deadline),
-      keys_(index.id),
+      keys_(index.data_id()),
       set_(view.vectors.SetOf(index, clause.field)) {
   if (!set_->is_complete()) set_ = nullptr;
 }

@@ -14,7 +14,7 @@ Cell ReadCell(const IndexDefinition& index, const ColumnSource& source, Evaluato
   if (source.kind == kKey) return Cell::Text(match.key());
   if (source.kind == kScore) return Cell::Number(match.Score());
   if (source.kind == kDistance) return Cell::Number(match.DistanceTo(source.number));
-  const std::optional<std::string_view> value = match.row().ValueOf(source.number);
+  const std::optional<std::string_view> value = match.ValueOf(source.number);
   if (!value) return {};
   if (index.fields[source.number].type == FieldType::kNumeric) return Cell::StoredNumber(*value);
   return source.kind == kFoldedField ? Cell::Text(FoldCase(*value)) : Cell::Text(value);

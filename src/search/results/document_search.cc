@@ -169,6 +169,7 @@ class DocumentSearch final : public Search {
       narrowed.accepts = [&, &keys = *in_keys_](std::string_view key) {
         return keys.contains(key) && view.accepts(key);
       };
+    if (in_keys_) narrowed.accepts_slot = nullptr;
     TopRows best(gathering_, sources_.size());
     ForEachMatchingRow(*index_, query_, narrowed, sources_, sources_.size(),
                        [&](const Row& row, Deadline& deadline) { best.Add(row, deadline); });

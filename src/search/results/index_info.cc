@@ -150,7 +150,7 @@ class IndexInfo final : public Search {
     });
     out.Varint(evaluator.CountDocuments(kCountedRowsMax));
     out.Varint(failures);
-    out.Varint(view.vectors.BytesOf(index_->id));
+    out.Varint(view.vectors.BytesOf(index_->data_id()));
     out.Varint(static_cast<uint64_t>(view.fraction_built * kMillion));
     out.U8(HasVectorsInMemory(view.vectors));
     out.Varint(last.time);

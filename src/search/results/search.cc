@@ -9,12 +9,10 @@
 
 namespace kindred::search {
 
-absl::StatusOr<std::unique_ptr<Search>> Search::Parse(Catalog::Definition index,
-                                                      std::span<const std::string_view> args) try {
-  size_t bytes = 0;
-  for (const std::string_view argument : args) bytes += 1 + argument.size();
-  CheckLimit(bytes, kRequestBytesMax, "bytes in a query");
+namespace {
 
+std::unique_ptr<Search> ParseByCommand(Catalog::Definition index,
+                                       std::span<const std::string_view> args) {
   const ArgumentReader in(args);
   const std::string_view command = args.size() < 2 ? "" : args[0];
   if (IsKeyword(command, "FT.SEARCH")) return ParseDocumentSearch(std::move(index), in);
@@ -22,6 +20,20 @@ absl::StatusOr<std::unique_ptr<Search>> Search::Parse(Catalog::Definition index,
   if (IsKeyword(command, "FT.TAGVALS")) return ParseTagValues(std::move(index), in);
   if (IsKeyword(command, "FT.INFO")) return ParseIndexInfo(std::move(index), in);
   Fail("ERR syntax error");
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<Search>> Search::Parse(Catalog::Definition index,
+                                                      std::span<const std::string_view> args) try {
+  size_t bytes = 0;
+  for (const std::string_view argument : args) bytes += 1 + argument.size();
+  CheckLimit(bytes, kRequestBytesMax, "bytes in a query");
+
+  const IndexFormat format = index->format;
+  std::unique_ptr<Search> search = ParseByCommand(std::move(index), args);
+  search->format_ = format;
+  return search;
 } catch (const CommandError& error) {
   return absl::InvalidArgumentError(error.text);
 }

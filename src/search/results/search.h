@@ -32,6 +32,8 @@ class Search {
                                                        std::span<const std::string_view> args);
   virtual ~Search() = default;
 
+  // Of the index as it was parsed. It can answer only from data in that format.
+  IndexFormat format() const { return format_; }
   // From TIMEOUT, or the default. Never 0.
   virtual uint64_t timeout_ms() const = 0;
   virtual bool needs_documents() const = 0;
@@ -54,6 +56,8 @@ class Search {
   virtual std::vector<std::string> FinishMerge() = 0;
   virtual void WriteReply(std::span<const std::optional<Document>> documents,
                           ReplyWriter& reply) = 0;
+
+  IndexFormat format_ = IndexFormat::kNumbered;
 };
 
 }  // namespace kindred::search

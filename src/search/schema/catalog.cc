@@ -88,6 +88,12 @@ absl::Status Catalog::Apply(std::span<const std::string_view> args, uint64_t new
   return absl::InvalidArgumentError(error.text);
 }
 
+void Catalog::SetFormat(uint64_t id, IndexFormat format) {
+  for (Definition& index : indexes_) {
+    if (index->id == id) index = InFormat(index, format);
+  }
+}
+
 absl::StatusOr<Catalog::Definition> Catalog::Find(std::string_view name_or_alias) const {
   const auto alias = aliases_.find(name_or_alias);
   const std::string_view name = alias == aliases_.end() ? name_or_alias : alias->second;
@@ -140,6 +146,7 @@ void Catalog::Alter(std::span<const std::string_view> args) {
   index->id = old->id;
   index->revision = old->revision + 1;
   index->lists_keys = old->lists_keys;
+  index->format = old->format;
   *std::ranges::find(indexes_, old) = std::move(index);
 }
 
@@ -162,6 +169,13 @@ void Catalog::SetAlias(std::string_view alias, std::string_view name, bool may_e
   }
   aliases_[std::string(alias)] = name;
   CheckLimit(aliases_.size(), kAliasesMax, "aliases");
+}
+
+Catalog::Definition InFormat(const Catalog::Definition& index, IndexFormat format) {
+  if (index->format == format) return index;
+  auto copy = std::make_shared<IndexDefinition>(*index);
+  copy->format = format;
+  return copy;
 }
 
 }  // namespace kindred::search

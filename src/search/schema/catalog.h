@@ -35,6 +35,7 @@ class Catalog {
   // is args[0]. A new index gets `new_id`. An error changes nothing. Deleting the documents for DD
   // is left to the caller.
   absl::Status Apply(std::span<const std::string_view> args, uint64_t new_id);
+  void SetFormat(uint64_t id, IndexFormat format);
 
   absl::StatusOr<Definition> Find(std::string_view name_or_alias) const;
   // Null: there is none.
@@ -58,6 +59,8 @@ class Catalog {
   std::vector<Definition> indexes_;
   std::map<std::string, std::string, std::less<>> aliases_;
 };
+
+Catalog::Definition InFormat(const Catalog::Definition& index, IndexFormat format);
 
 }  // namespace kindred::search
 

@@ -30,6 +30,7 @@ struct Document {
 struct KeyedDocument {
   std::string key;
   std::optional<Document> document;  // nothing: the key is missing, or has another type
+  uint16_t slot = 0;                 // of the key; only UpdateIndex needs it
 };
 
 }  // namespace kindred::search

@@ -25,6 +25,18 @@ void IndexRow::Read(std::string_view bytes, uint64_t now_ms) {
   if (!in.AtEnd()) error_ = "the index entry is damaged";
 }
 
+void IndexRow::Clear(size_t fields, uint64_t words) {
+  error_ = {};
+  words_ = words;
+  count_ = fields;
+  fields_.resize(fields);
+  for (StoredField& field : fields_) {
+    field.state = State::kPresent;
+    field.value = field.unread_terms = {};
+    field.terms.clear();
+  }
+}
+
 std::optional<std::string_view> IndexRow::ValueOf(size_t field) const {
   return Has(field) ? std::optional(fields_[field].value) : std::nullopt;
 }

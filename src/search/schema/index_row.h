@@ -57,6 +57,10 @@ class IndexRow {
 
   // Fields that have expired by `now_ms` are missing. Malformed bytes make a row with an error.
   void Read(std::string_view bytes, uint64_t now_ms = 0);
+  // For a partial row, which has only some terms, and no values. Those of a field are added in
+  // their order.
+  void Clear(size_t fields, uint64_t words);
+  void AddTerm(size_t field, const Term& term) { fields_[field].terms.push_back(term); }
 
   const Lifetime& lifetime() const { return lifetime_; }
   // Why the document could not be indexed.

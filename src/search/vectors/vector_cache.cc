@@ -33,7 +33,7 @@ void VectorCache::Retain(std::span<const uint64_t> index_ids) {
 
 std::shared_ptr<VectorSet> VectorCache::SetOf(const IndexDefinition& index, size_t field) {
   const std::lock_guard lock(mutex_);
-  std::shared_ptr<VectorSet>& set = sets_[{index.id, field}];
+  std::shared_ptr<VectorSet>& set = sets_[{index.data_id(), field}];
   if (set == nullptr) set = std::make_shared<VectorSet>(index.fields[field].vector, budget_);
   return set;
 }
@@ -42,7 +42,7 @@ void VectorCache::Renew(const IndexDefinition& index, size_t field) {
   std::shared_ptr<VectorSet> successor = SetOf(index, field)->Successor();
   if (successor == nullptr) return;
   const std::lock_guard lock(mutex_);
-  sets_[{index.id, field}].swap(successor);
+  sets_[{index.data_id(), field}].swap(successor);
 }
 
 }  // namespace kindred::search
