@@ -182,6 +182,8 @@ struct Rules {
   Rule search_expiry = true;   // it is applied at query time,
   Rule search_flushes = true;  // as are flush watermarks
   Rule search_all = true;      // no vnode is left out
+  Rule rank_fetched = true;    // a document is ranked by the version that is returned
+  Rule fill_pages = true;      // a search that runs out of candidates asks for more
   Rule await_build = true;     // an index answers when it is built
   Rule index_first = true;     // a new replica counts when its indexes are built
 

@@ -18,6 +18,9 @@ void Fields(auto& io, Is<SearchAsk> auto& ask) {
   io.Word("relay-to", ask.relay_to);
 }
 
+inline bool HasExtension(const SearchAsk& ask) { return ask.round != 0; }
+void Extension(auto& io, Is<SearchAsk> auto& ask) { io.Number("round", ask.round); }
+
 void Fields(auto& io, Is<SearchTell> auto& tell) {
   io.Id(tell.id);
   io.Choice("", tell.what, SearchTell::What::kBuilding);

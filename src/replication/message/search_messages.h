@@ -11,7 +11,10 @@
 
 namespace kindred {
 
-// Asks a primary for its part of a search.
+// The version of the peer protocol that has rounds, cursors and FT.HYBRID.
+inline constexpr uint8_t kSearchRoundsVersion = 31;
+
+// Asks a primary for its part of a search, or without vnodes a node for the rows of its cursor.
 struct SearchAsk {
   uint64_t id = 0;
   uint8_t db = 0;
@@ -21,6 +24,7 @@ struct SearchAsk {
   std::vector<std::string> args;  // the client's command
   std::vector<uint32_t> vnodes;
   uint64_t relay_to = 0;  // the primary, by NumberOfNode, if that is not the receiver
+  uint8_t round = 0;      // extension: see results/round.h
 };
 
 struct SearchTell {
