@@ -61,7 +61,7 @@ kindred_fuzzer(rdb base/bytes.cc base/lzf.cc base/number.cc base/quoted.cc rdb/e
 kindred_fuzzer(json_path base/bytes.cc base/splices.cc json/json_value.cc json/json_numbers.cc
   json/json_text.cc json/json_path.cc json/path_search.cc json/json_edits.cc json/edit_list.cc
   json/json_lookup.cc json/json_matches.cc json/regex_*.cc)
-kindred_fuzzer(search_query base/bytes.cc base/glob.cc base/number.cc resp/double_text.cc
+kindred_fuzzer(search_query base/bytes.cc base/glob.cc base/hash.cc base/number.cc resp/double_text.cc
   resp/reply_writer.cc geo/geo_point.cc text schema/argument_reader.cc schema/index_*.cc
   schema/terms.cc query schema/cell.cc schema/expression*.cc)
 kindred_fuzzer(lua_formats base/bytes.cc lua/api.cc lua/meter.cc lua/msgpack_library.cc

@@ -4,6 +4,7 @@
 #include <mutex>
 
 #include "index/index_writer.h"
+#include "index/stored_graph.h"
 #include "indexing/stored_index.h"
 #include "store/keys.h"
 
@@ -183,6 +184,10 @@ bool Indexer::BeginBackground(const Turn& turn) {
       Build(index, turn);
       return true;
     }
+    if (search::HasGraphToSave(*index.definition, deps_.indexes.vectors()) && !deps_.disk.full()) {
+      SaveGraph(index, turn);
+      return true;
+    }
   }
   return false;
 }
@@ -231,6 +236,21 @@ void Indexer::LoadVectors(const DbIndex& index, const Turn& turn) {
     End(then);
   };
   Begin(load, end, turn);
+}
+
+void Indexer::SaveGraph(const DbIndex& index, const Turn& turn) {
+  const auto batch = std::make_shared<StoredIndexBatch>();
+  const auto save = [&store = deps_.store, &vectors = deps_.indexes.vectors(), index, batch] {
+    store.ReadColumn(Column::kSearch, [&](ColumnSnapshot& snapshot) {
+      StoredIndexReader reader(snapshot);
+      search::SaveGraphPart(*index.definition, reader, *batch, vectors);
+    });
+  };
+  const auto commit = [this, batch](const Turn& then) {
+    Rest(then);
+    CommitBuilds(batch->Finish(), then);
+  };
+  Begin(save, commit, turn);
 }
 
 // By the time that the step has taken: a graph costs far more than its bytes would say.

@@ -61,6 +61,7 @@ class Indexer {
   bool BeginBackground(const Turn& turn);  // false: there is nothing to do now
   void Build(const DbIndex& index, const Turn& turn);
   void MarkUnfinished(const Keys& keys);
+  void SaveGraph(const DbIndex& index, const Turn& turn);
   void LoadVectors(const DbIndex& index, const Turn& turn);
   void Rest(const Turn& turn);
 

@@ -10,6 +10,7 @@
 #include "replica/stored_entries.h"
 #include "request/document_command.h"
 #include "request/locate.h"
+#include "schema/document_filter.h"
 #include "store/header.h"
 
 namespace kindred {
@@ -111,6 +112,8 @@ void OwnDocuments::AddIndexedFields(std::string_view key, uint8_t db) {
   for (const auto& index : catalogs_[db].indexes()) {
     if (!index->Covers(key)) continue;
     for (const search::Field& field : index->fields) args_.push_back(field.identifier);
+    if (index->filter == nullptr) continue;
+    for (const auto& property : index->filter->properties()) args_.push_back(property.identifier);
   }
   std::sort(args_.begin() + 2, args_.end());
   args_.erase(std::unique(args_.begin() + 2, args_.end()), args_.end());

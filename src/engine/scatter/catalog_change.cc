@@ -25,7 +25,13 @@ absl::Status ApplyToCatalog(const SearchParts& parts, const SearchCommand& comma
   };
   absl::Status status = check();
   if (status.ok()) status = catalog->Apply(command.Views(), new_id);
-  return status.ok() ? check() : status;
+  if (!status.ok()) return status;
+  const auto changed = catalog->Find(command.args[1]);
+  if (changed.ok() && !(*changed)->NewFeature().empty() && !parts.cluster.is_finalized()) {
+    return absl::FailedPreconditionError("ERR " + std::string((*changed)->NewFeature()) +
+                                         " needs a finalized upgrade: run `kindred finalize`");
+  }
+  return check();
 }
 
 }  // namespace

@@ -44,7 +44,7 @@ Evaluator::Evaluator(const IndexDefinition& index, const Query& query, const Ind
   for (const VectorClause& clause : query.vectors)
     vectors_.emplace_back(index, clause, view, deadline_);
   Analyzer analyzer(index);
-  for (const auto& [key, document] : view.marked) {
+  for (const auto& [key, document, slot] : view.marked) {
     Analysis& analysis = marked_[key] = analyzer.Analyze(key, document).value_or(Analysis());
     deadline_.SpendBytes(analysis.row.size());
   }
@@ -81,11 +81,11 @@ std::optional<double> Evaluator::DistanceTo(size_t clause) {
   std::optional<double>& distance = distances_[clause];
   if (distance) return distance;
   const VectorClause& wanted = query_.vectors[clause];
-  // If the field can expire, the row has been read.
-  if (has_row_ && !row_.ValueOf(wanted.field)) return std::nullopt;
-  if (analysis_ == nullptr) return distance = vectors_[clause].DistanceOf(key_);
-  return distance = Distance(index_.fields[wanted.field].vector, wanted.vector.data(),
-                             analysis_->vectors.at(wanted.field).data());
+  const std::optional<std::string_view> value = row().ValueOf(wanted.field);
+  if (!value) return std::nullopt;
+  if (analysis_ == nullptr) return distance = vectors_[clause].DistanceOf(key_, value);
+  return distance = NearestDistance(index_.fields[wanted.field].vector, wanted.vector,
+                                    analysis_->vectors.at(wanted.field));
 }
 
 std::optional<double> Evaluator::Test(const Condition& condition,
@@ -197,9 +197,7 @@ void Evaluator::FindNearestIndexed(NearestKeys& nearest) {
     if (near.distance > nearest.radius() || !seen.Insert(near.key) ||
         !MoveToIndexed(near.key, near.lifetime))
       return;
-    const bool is_certain = query_.filter.is_everything() && IsVisible(near.lifetime);
-    if (is_certain || (PassesFilter() && row().ValueOf(clause.field)))
-      nearest.Add(near.distance, near.key);
+    if (PassesFilter()) nearest.Add(DistanceTo(knn), near.key);
   };
   const auto is_enough = [&](std::span<const Neighbor> neighbors) {
     std::ranges::for_each(neighbors, consider);
@@ -212,7 +210,10 @@ void Evaluator::FindNearestIndexed(NearestKeys& nearest) {
     return;
   if (!Planner::HasSource(query_.filter)) return search.ScanExactly(nearest.radius(), consider);
   ForEachIndexedMatch(/*reads_rows=*/false, [&] {
-    if (!seen.Contains(key_)) nearest.Add(DistanceTo(knn), key_);
+    // This spares most matches the look-up of their row.
+    const std::optional<double> distance = search.DistanceOf(key_);
+    if (distance && *distance <= nearest.radius() && !seen.Contains(key_))
+      nearest.Add(DistanceTo(knn), key_);
   });
 }
 

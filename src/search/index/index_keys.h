@@ -3,7 +3,8 @@
 //   "d" key                       -> row                     schema/index_row.h
 //   "p" list:u16 term 0x00 key    -> lifetime                a posting
 //   "s"                           -> rows:varint words:varint
-//   "v" field:u16 key             -> lifetime vector
+//   "v" field:u16 key             -> lifetime vector+
+//   "g" field:u16 ...                                        index/stored_graph.h
 //
 // A list is a field's number, or one of those below, whose term is empty. The vnode is not part of
 // a key, so one seek finds a term's postings in all vnodes.
@@ -39,6 +40,7 @@ class IndexKeys {
   std::string_view Vector(uint16_t field, std::string_view key) {
     return Begin('v', field).append(key);
   }
+  std::string_view Graph(uint16_t field) { return Begin('g', field); }
   std::string_view List(uint16_t list) { return Begin('p', list); }
   std::string_view Posting(uint16_t list, std::string_view term, std::string_view key) {
     return Begin('p', list).append(term).append(1, '\0').append(key);

@@ -11,6 +11,7 @@
 
 #include "base/bytes.h"
 #include "index/index_keys.h"
+#include "index/stored_graph.h"
 #include "schema/analyzer.h"
 #include "schema/index_row.h"
 #include "vectors/vector_set.h"
@@ -140,21 +141,27 @@ void UpdateIndex(const IndexDefinition& index, std::span<const KeyedDocument> do
 void LoadVectors(const IndexDefinition& index, size_t count_max, IndexReader& reader,
                  VectorCache& vectors) {
   IndexKeys keys(index.data_id());
+  // Reading a vector that the graph already has costs a small part of an insertion.
+  constexpr size_t kReadsPerInsertion = 16;
+  size_t reads = 0;
   for (size_t field = 0; field < index.fields.size(); ++field) {
     if (index.fields[field].type != FieldType::kVector) continue;
     vectors.Renew(index, field);
     const std::shared_ptr<VectorSet> set = vectors.SetOf(index, field);
     if (!set->NeedsLoading()) continue;
+    if (set->is_restoring() && RestoreGraphPart(index, field, reader, *set))
+      return vectors.Renew(index, field);
     std::optional<std::string> next_key;
     const auto load = [&](std::string_view key, std::string_view value) {
-      if (count_max == 0) {
+      if (reads >= count_max * kReadsPerInsertion) {
         next_key = key;
         return false;
       }
-      --count_max;
       ByteReader in(value);
       const Lifetime lifetime = Lifetime::Read(in);
-      set->Put(key, in.Raw(in.remaining()), lifetime);
+      const size_t inserted = set->Put(key, in.Raw(in.remaining()), lifetime);
+      reads += std::max({size_t{1}, value.size() / index.fields[field].vector.bytes(),
+                         inserted * kReadsPerInsertion});
       return true;
     };
     ScanPrefix(reader, keys.Vector(field, ""), load, set->ResumeLoading());

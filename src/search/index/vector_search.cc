@@ -38,14 +38,20 @@ VectorSearch::VectorSearch(const IndexDefinition& index, const VectorClause& cla
 Neighbor VectorSearch::Measure(std::string_view stored) {
   ByteReader in(stored);
   const Lifetime lifetime = Lifetime::Read(in);
-  const std::string_view vector = in.Raw(options_.bytes());
-  if (!in.AtEnd()) Fail("ERR a vector in the index is damaged");
-  return {Distance(options_, clause_.vector.data(), vector.data()), "", lifetime};
+  const std::string_view vectors = in.Raw(in.remaining());
+  if (vectors.empty() || vectors.size() % options_.bytes() != 0)
+    Fail("ERR a vector in the index is damaged");
+  return {NearestDistance(options_, clause_.vector, vectors), "", lifetime};
 }
 
-std::optional<double> VectorSearch::DistanceOf(std::string_view key) {
+std::optional<double> VectorSearch::DistanceOf(std::string_view key,
+                                               std::optional<std::string_view> row_value) {
   deadline_.SpendBytes(options_.bytes());
-  if (set_ != nullptr) return set_->DistanceOf(key, clause_.vector);
+  if (set_ != nullptr) {
+    const auto version = row_value ? std::optional(ByteReader(*row_value).U64()) : std::nullopt;
+    if (const auto distance = set_->DistanceOf(key, clause_.vector, version)) return distance;
+    if (!row_value) return std::nullopt;
+  }
   std::string stored;
   if (!reader_.Get(keys_.Vector(clause_.field, key), &stored)) return std::nullopt;
   return Measure(stored).distance;

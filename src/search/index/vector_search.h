@@ -27,8 +27,10 @@ class VectorSearch {
   VectorSearch(const IndexDefinition& index, const VectorClause& clause, const IndexView& view,
                Deadline& deadline);
 
-  // Nothing: the key has no vector.
-  std::optional<double> DistanceOf(std::string_view key);
+  // Nothing: the key has no vector. The vectors in memory may be newer than the snapshot. With
+  // `row_value`, the field's value in the key's row, the distance is that of the row's version.
+  std::optional<double> DistanceOf(std::string_view key,
+                                   std::optional<std::string_view> row_value = {});
 
   bool has_graph() const;
   // Searches the graph for `count` neighbors, and then for ever more, until `is_enough` likes them.

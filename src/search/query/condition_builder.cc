@@ -25,7 +25,8 @@ Condition Pattern(const FieldList& fields, const Literal& literal, std::string_v
     if (literal.is_wildcard && (text[i] == '*' || text[i] == '?')) {
       is_in_prefix = false;
     } else {
-      if (StartsWithEscape(text.substr(i))) ++i;
+      const bool escapes_any = literal.is_wildcard && text[i] == '\\' && i + 1 < text.size();
+      if (escapes_any || StartsWithEscape(text.substr(i))) ++i;
       if (!IsWordByte(text[i])) glob += '\\';
     }
     glob += text[i];
@@ -127,10 +128,12 @@ Condition ConditionBuilder::Tags(uint16_t field, std::span<const Literal> tags) 
   Condition any, exact = {.kind = Condition::Kind::kTerms, .fields = {field}};
   for (const Literal& tag : tags) {
     if (tag.is_pattern()) {
-      any.children.push_back(Pattern({field}, tag, "", TagTerm(index_.fields[field], tag.text)));
+      CheckLimit(tag.text.size(), kTermBytesMax, "bytes in a pattern");
+      any.children.push_back(
+          Pattern({field}, tag, "", TagTerm(index_, index_.fields[field], tag.text)));
     } else {
       if (tag.text.empty()) CheckIndexesEmpty({field});
-      exact.terms.push_back(TagTerm(index_.fields[field], Unescape(tag.text)));
+      exact.terms.push_back(TagTerm(index_, index_.fields[field], Unescape(tag.text)));
     }
   }
   std::ranges::sort(exact.terms);

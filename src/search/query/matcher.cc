@@ -42,6 +42,10 @@ std::optional<double> Matcher::UnweightedScore(const Condition& condition) {
     case kOptional:
       return statistics_ == nullptr ? 0 : Score(condition.children[0]).value_or(0);
     case kPhrase:
+      if (condition.has_proximity()) {
+        const std::optional<double> score = ScoreAll(condition);
+        return score && HasProximity(condition) ? score : std::nullopt;
+      }
       for (const size_t field : condition.fields) {
         if (HasPhrase(condition, field)) return ScoreAll(condition);
       }
@@ -110,6 +114,30 @@ std::optional<double> Matcher::ScoreTerms(const Condition& condition) {
       1 - kLengthInfluence + kLengthInfluence * row_.words() / statistics_->average_words;
   return statistics_->idf[condition.word.value_or(0)] * frequency * (kSaturation + 1) /
          (frequency + kSaturation * length);
+}
+
+bool Matcher::HasProximity(const Condition& phrase) {
+  Proximity proximity(row_, deadline_);
+  for (const Condition& child : phrase.children) {
+    AddOccurrences(child, proximity);
+    proximity.FinishOperand();
+  }
+  return proximity.Holds(phrase.slop.value_or(UINT32_MAX), phrase.is_ordered);
+}
+
+void Matcher::AddOccurrences(const Condition& condition, Proximity& proximity) {
+  using enum Condition::Kind;
+  for (const Condition& child : condition.children) {
+    if (condition.kind == kAnd || condition.kind == kPhrase ||
+        (condition.kind != kNot && Score(child)))
+      AddOccurrences(child, proximity);
+  }
+  if (!condition.word) return;
+  for (const size_t field : condition.fields) {
+    for (const IndexRow::Term& term : TermsFor(condition, field)) {
+      if (AcceptsInTime(condition, term.text, deadline_)) proximity.Add(field, term.positions);
+    }
+  }
 }
 
 bool Matcher::HasPhrase(const Condition& phrase, size_t field) {

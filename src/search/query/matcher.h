@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "query/proximity.h"
 #include "query/query.h"
 #include "schema/deadline.h"
 #include "schema/index_definition.h"
@@ -48,6 +49,9 @@ class Matcher {
   std::optional<double> ScoreAny(const Condition& condition);
   std::optional<double> ScoreTerms(const Condition& condition);
   bool HasPhrase(const Condition& phrase, size_t field);
+  // REQUIRES, for both: the condition holds
+  bool HasProximity(const Condition& phrase);
+  void AddOccurrences(const Condition& condition, Proximity& proximity);
   // Those of the field's terms that the condition might accept.
   std::span<const IndexRow::Term> TermsFor(const Condition& condition, size_t field);
 

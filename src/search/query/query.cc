@@ -11,8 +11,11 @@ namespace kindred::search {
 bool Condition::Accepts(std::string_view term) const {
   if (kind == Kind::kTerms) return std::ranges::binary_search(terms, term);
   if (kind == Kind::kRange) return terms[0] <= term && term <= terms[1];
-  if (kind == Kind::kPattern)
-    return edits > 0 ? IsWithinEdits(terms[1], term, edits) : GlobMatch(terms[1], term);
+  if (kind == Kind::kPattern) {
+    if (edits > 0) return IsWithinEdits(terms[1], term, edits);
+    // As in Redis, "?" is a character of a word, but a byte of a tag.
+    return word ? MatchesWildcards(terms[1], term) : GlobMatch(terms[1], term);
+  }
   return center.MetersTo(GeoPoint::OfScore(NumberOfTerm(term))) <= radius_m;
 }
 

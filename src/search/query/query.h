@@ -21,7 +21,7 @@ struct Condition {
     kOr,   // of no children: none
     kNot,
     kOptional,  // always true; its child adds to the score
-    kPhrase,    // the words of its children follow each other
+    kPhrase,    // the words of its children follow each other, or lie as has_proximity() asks
     kMissing,
     kNear,  // the distance of vectors[clause] is at most its radius
     // These hold if one of `fields` has a term that
@@ -32,6 +32,7 @@ struct Condition {
   };
 
   bool is_everything() const { return kind == Kind::kAnd && children.empty(); }
+  bool has_proximity() const { return slop.has_value() || is_ordered; }
   // REQUIRES: it is of the last four kinds
   bool Accepts(std::string_view term) const;
 
@@ -44,7 +45,9 @@ struct Condition {
   size_t edits = 0;
   size_t clause = 0;
   double weight = 1;
-  std::optional<size_t> word = {};  // its number among the conditions that have a score
+  std::optional<size_t> word = {};    // its number among the conditions that have a score
+  std::optional<uint32_t> slop = {};  // so many other words may lie between those of its children
+  bool is_ordered = false;
 };
 
 // KNN or VECTOR_RANGE.

@@ -13,6 +13,7 @@
 #include "schema/argument_reader.h"
 #include "schema/search_limits.h"
 #include "schema/terms.h"
+#include "tree/tree_stop.h"
 
 namespace kindred::search {
 
@@ -31,7 +32,8 @@ class Operands {
   void Add(Parsed operand) {
     if (!operand) return;
     has_any_ = true;
-    if (operand->kind != joined_.kind || operand->weight != 1)
+    if (operand->kind != joined_.kind || operand->weight != 1 || operand->has_proximity() ||
+        !operand->fields.empty())
       return joined_.children.push_back(std::move(*operand));
     if (joined_.children.empty()) return joined_.children.swap(operand->children);
     for (Condition& child : operand->children) joined_.children.push_back(std::move(child));
@@ -47,6 +49,17 @@ class Operands {
   bool has_any_ = false;
 };
 
+bool HasWords(const Condition& condition) {
+  return condition.word || (condition.kind != Condition::Kind::kNot &&
+                            std::ranges::any_of(condition.children, HasWords));
+}
+
+bool ParseTruth(std::string_view text, std::string_view what) {
+  if (IsKeyword(text, "true") || text == "1") return true;
+  if (IsKeyword(text, "false") || text == "0") return false;
+  FailAbout("Bad arguments for {}: expected true or false", what);
+}
+
 // Each `scope` has the fields in which words are looked for.
 class QueryParser {
  public:
@@ -61,9 +74,13 @@ class QueryParser {
     for (size_t i = 0; i < index_.fields.size(); ++i) {
       if (index_.fields[i].type == FieldType::kText && IsSearched(i)) scope.push_back(i);
     }
-    if (in_.Peek() != 0) query_.filter = Group(scope).value_or(Condition());
+    Parsed filter = in_.Peek() == 0 ? Parsed() : Group(scope);
     if (in_.Skip("=>")) Knn();
     if (in_.Peek() != 0) in_.FailHere();
+    // Stop words alone find nothing, but do not restrict KNN.
+    query_.filter =
+        std::move(filter).value_or(Condition{.kind = query_.has_knn ? Kind::kAnd : Kind::kOr});
+    ApplyProximity(query_.filter);
     query_.words = build_.words();
     return std::move(query_);
   }
@@ -91,6 +108,32 @@ class QueryParser {
                  name);
   }
 
+  // Makes a phrase of the words of each intersection that has a slop or an order.
+  void ApplyProximity(Condition& condition) const {
+    for (Condition& child : condition.children) ApplyProximity(child);
+    if (condition.kind != Kind::kAnd) return;
+    Condition phrase = {.kind = Kind::kPhrase,
+                        .slop = condition.slop ? condition.slop : options_.slop,
+                        .is_ordered = condition.is_ordered || options_.is_ordered};
+    const bool applies =
+        phrase.has_proximity() && std::ranges::count_if(condition.children, HasWords) > 1;
+    // That format has too small a gap between the elements of an array.
+    if (applies && phrase.slop && index_.is_legacy() && index_.type == DocumentType::kJson)
+      Fail("ERR SLOP on JSON needs the index that is built after `kindred finalize`");
+    Operands all(Kind::kAnd);
+    for (Condition& child : condition.children) {
+      if (applies && HasWords(child)) {
+        phrase.children.push_back(std::move(child));
+      } else {
+        all.Add(std::move(child));
+      }
+    }
+    if (applies) all.Add(std::move(phrase));
+    const double weight = condition.weight;
+    condition = all.Take().value_or(Condition{.kind = Kind::kAnd});
+    condition.weight *= weight;
+  }
+
   Parsed Group(const FieldList& scope) { return is_dialect_1() ? All(scope) : Any(scope); }
 
   Parsed Any(const FieldList& scope) {
@@ -116,7 +159,11 @@ class QueryParser {
     const bool is_negated = !in_.SeesPlainWord() && in_.Skip("-");
     if (is_negated || in_.Skip("~")) {
       parsed = is_dialect_1() ? All(scope, is_negated ? ")=~-\"" : ")=~") : Unary(scope);
-      if (parsed) parsed = Wrap(is_negated ? Kind::kNot : Kind::kOptional, std::move(*parsed));
+      if (parsed && is_negated && parsed->kind == Kind::kNot) {
+        parsed = Condition(std::move(parsed->children[0]));
+      } else if (parsed) {
+        parsed = Wrap(is_negated ? Kind::kNot : Kind::kOptional, std::move(*parsed));
+      }
     } else {
       parsed = Primary(scope);
       Condition dropped;
@@ -186,7 +233,10 @@ class QueryParser {
     std::erase_if(scope, [&](size_t field) { return !IsSearched(field); });
     in_.Expect(":");
     if (in_.SkipLoneStar()) in_.FailHere("Syntax error", "*");
-    return is_dialect_1() ? Any(scope) : Unary(scope);
+    Parsed parsed = is_dialect_1() ? Any(scope) : Unary(scope);
+    // This keeps the group apart until ApplyProximity, so that its slop is counted by itself.
+    if (parsed && parsed->kind == Kind::kAnd) parsed->fields = scope;
+    return parsed;
   }
 
   Condition Tags(const std::string& name) {
@@ -225,7 +275,10 @@ class QueryParser {
       RequireDialect2("VECTOR_RANGE");
       const double radius = RequireNumber(in_.Value(), "VECTOR_RANGE", 0, kInfinity);
       Condition near = AddVectorClause(name);
-      query_.vectors.back().radius = radius;
+      // The radius has the precision of the distances, so that a returned one includes its
+      // document.
+      const bool is_double = index_.fields[near.fields[0]].vector.type == VectorType::kFloat64;
+      query_.vectors.back().radius = is_double ? radius : static_cast<float>(radius);
       return near;
     }
     const ConditionBuilder::Bound first = Bound();
@@ -280,6 +333,12 @@ class QueryParser {
         in_.Expect(":");
         if (IsKeyword(name, "weight") && !query_.has_knn) {
           condition.weight = RequireNumber(in_.Value(), "$weight", 0, 1e9);
+        } else if (IsKeyword(name, "slop")) {
+          const std::optional<uint32_t> slop = ParseSlop(in_.Value());
+          if (condition.kind == Kind::kAnd) condition.slop = slop;
+        } else if (IsKeyword(name, "inorder")) {
+          condition.is_ordered =
+              ParseTruth(in_.Value(), "$inorder") && condition.kind == Kind::kAnd;
         } else if (condition.kind == Kind::kNear) {
           SetVectorAttribute(query_.vectors[condition.clause], name, in_.Value());
         } else {

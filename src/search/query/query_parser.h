@@ -1,4 +1,4 @@
-// Parses the query language of Redis's search. Dialect 2 is
+// Parses the query language of Redis's search. Dialects 2 to 4 are
 //
 //   query      := any ["=>" "[" "KNN" value "@" name parameter (name value)* "]" [attributes]]
 //   any        := all ("|" all)*

@@ -27,6 +27,11 @@ size_t TokenLength(std::string_view text) {
 
 }  // namespace
 
+std::optional<uint32_t> ParseSlop(std::string_view text) {
+  if (text == "-1") return std::nullopt;
+  return RequireCount(text, "SLOP", 0, INT32_MAX);
+}
+
 std::string_view QueryScanner::Take(size_t bytes) {
   return std::exchange(rest_, rest_.substr(bytes)).substr(0, bytes);
 }
@@ -94,6 +99,8 @@ std::string QueryScanner::Name() {
 
 std::string QueryScanner::Value() {
   if (Peek() == '$') return std::string(Parameter());
+  if (const size_t length = QuotedLength(rest_))
+    return Unescape(Take(length).substr(1, length - 2));
   if (TokenLength(rest_) == 0) FailHere();
   return Unescape(Take(TokenLength(rest_)));
 }
@@ -127,6 +134,11 @@ bool QueryScanner::SkipLoneStar() {
   if (Peek() != '*') return false;
   const std::string_view after = rest_.substr(1);
   return WordLength(after) == 0 && QuotedLength(after) == 0 && !after.starts_with('$') && Skip("*");
+}
+
+bool QueryScanner::SeesParameter() const {
+  return options_.dialect > 1 && rest_.starts_with('$') &&
+         options_.parameters.contains(Unescape(rest_.substr(1, WordLength(rest_.substr(1)))));
 }
 
 bool QueryScanner::TakeSpecial(Literal& literal) {
@@ -167,15 +179,23 @@ Literal QueryScanner::Tag() {
   Literal tag;
   SkipSpaces();
   tag.has_star_before = TakeByte('*');
-  if (!TakeSpecial(tag)) {
+  if (SeesParameter() || !TakeSpecial(tag)) {
     bool is_after_space = false;
     while (!rest_.empty() && kEnds.find(rest_[0]) == std::string_view::npos) {
       if (is_after_space) tag.text += ' ';
+      if ((is_after_space || tag.text.empty()) && SeesParameter()) {
+        tag.text += Parameter();
+        tag.is_parameter = true;
+        // Behind it, punctuation counts as space.
+        Peek();
+        is_after_space = true;
+        continue;
+      }
       tag.text += Take(StartsWithEscape(rest_) ? 2 : 1);
       is_after_space = !rest_.empty() && absl::ascii_isspace(rest_[0]);
       SkipSpaces();
     }
-    if (tag.text.empty()) FailHere();
+    if (tag.text.empty() && !tag.is_parameter) FailHere();
   }
   tag.has_star_after = TakeByte('*');
   return tag;

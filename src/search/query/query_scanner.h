@@ -5,7 +5,9 @@
 #define KINDRED_QUERY_QUERY_SCANNER_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -19,7 +21,12 @@ struct QueryOptions {
   bool is_verbatim = false;
   bool keeps_stop_words = false;
   std::span<const std::string_view> in_fields = {};  // empty: all
+  std::optional<uint32_t> slop = {};
+  bool is_ordered = false;
 };
+
+// Nothing for -1, which sets no limit.
+std::optional<uint32_t> ParseSlop(std::string_view text);
 
 // A word or tag of a query.
 struct Literal {
@@ -72,6 +79,8 @@ class QueryScanner {
   void SkipSpaces();
   // With both quotes. 0: `text` does not begin with a string.
   size_t QuotedLength(std::string_view text) const;
+  // One that PARAMS defines.
+  bool SeesParameter() const;
   // A string, a wildcard or a parameter.
   bool TakeSpecial(Literal& literal);
 

@@ -34,8 +34,7 @@ bool DocumentCheck::StillMatches(std::string_view key, const std::optional<Docum
     const VectorClause& clause = query_.vectors[number];
     const auto vector = vectors.find(clause.field);
     if (vector == vectors.end()) return std::nullopt;
-    return Distance(index_.fields[clause.field].vector, clause.vector.data(),
-                    vector->second.data());
+    return NearestDistance(index_.fields[clause.field].vector, clause.vector, vector->second);
   };
   return row_.error().empty() &&
          Matcher(index_, query_, row_, distance_to, deadline_).Score(query_.filter).has_value();

@@ -17,6 +17,7 @@
 #include "index/evaluator.h"
 #include "results/search.h"
 #include "results/search_kinds.h"
+#include "schema/document_filter.h"
 
 namespace kindred::search {
 
@@ -74,7 +75,7 @@ void DescribeField(const Field& field, ReplyWriter& reply) {
     map["SEPARATOR"].Bulk(std::string(field.separator == 0 ? 0 : 1, field.separator));
   if (field.type == FieldType::kVector) {
     map["algorithm"].Simple(field.vector.is_hnsw ? "HNSW" : "FLAT");
-    map["data_type"].Simple(field.vector.is_float64 ? "FLOAT64" : "FLOAT32");
+    map["data_type"].Simple(NameOf(field.vector.type));
     map["dim"].Integer(field.vector.dimensions);
     map["distance_metric"].Simple(NameOf(field.vector.metric));
   }
@@ -104,6 +105,7 @@ void DescribeIndex(const IndexDefinition& index, InfoMap& info) {
   InfoMap definition(info["index_definition"]);
   definition["key_type"].Simple(NameOf(index.type));
   definition.Texts("prefixes", index.prefixes);
+  if (index.filter != nullptr) definition["filter"].Bulk(index.filter->text());
   if (index.language != "english") definition["default_language"].Simple(index.language);
   definition["default_score"].Double(index.score);
   definition["indexes_all"].Simple("false");

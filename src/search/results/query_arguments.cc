@@ -9,8 +9,8 @@ QueryArguments::QueryArguments(ArgumentReader& in) {
 }
 
 void QueryArguments::ParseOption(ArgumentReader& in) {
-  in.RefuseUnsupported({"SUMMARIZE", "HIGHLIGHT", "SLOP", "INORDER", "EXPANDER", "EXPLAINSCORE",
-                        "PAYLOAD", "WITHPAYLOADS", "WITHCURSOR", "FORMAT", "BM25STD_TANH_FACTOR"});
+  in.RefuseUnsupported({"SUMMARIZE", "HIGHLIGHT", "EXPANDER", "EXPLAINSCORE", "PAYLOAD",
+                        "WITHPAYLOADS", "WITHCURSOR", "FORMAT", "BM25STD_TANH_FACTOR"});
   if (in.Skip("PARAMS")) {
     for (ArgumentReader pairs(in.List("PARAMS")); !pairs.done();) {
       const std::string_view name = pairs.Text("PARAMS");
@@ -25,6 +25,10 @@ void QueryArguments::ParseOption(ArgumentReader& in) {
     if (timeout_ms == 0 || timeout_ms > kTimeoutMsMax) timeout_ms = kTimeoutMsMax;
   } else if (in.Skip("VERBATIM")) {
     options.is_verbatim = true;
+  } else if (in.Skip("SLOP")) {
+    options.slop = ParseSlop(in.Text("SLOP"));
+  } else if (in.Skip("INORDER")) {
+    options.is_ordered = true;
   } else if (in.Skip("NOSTOPWORDS")) {
     options.keeps_stop_words = true;
   } else if (in.Skip("LANGUAGE")) {

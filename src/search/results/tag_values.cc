@@ -13,6 +13,7 @@
 #include "index/evaluator.h"
 #include "results/search.h"
 #include "results/search_kinds.h"
+#include "schema/terms.h"
 #include "tree/tree_stop.h"
 
 namespace kindred::search {
@@ -47,7 +48,7 @@ class TagValues final : public Search {
   void WriteReply(std::span<const std::optional<Document>> /*documents*/,
                   ReplyWriter& reply) override {
     reply.Set(merged_.total());
-    for (const Row& row : merged_.Take()) reply.Bulk(row[0].text);
+    for (const Row& row : merged_.Take()) reply.Bulk(TagOfTerm(row[0].text));
   }
 
   const Catalog::Definition index_;

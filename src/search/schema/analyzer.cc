@@ -6,9 +6,11 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "schema/argument_reader.h"
+#include "schema/document_filter.h"
 #include "schema/index_row.h"
 #include "schema/search_limits.h"
 #include "schema/terms.h"
+#include "schema/vector_components.h"
 #include "text/stemmer.h"
 #include "text/words.h"
 #include "tree/tree_stop.h"
@@ -17,7 +19,9 @@ namespace kindred::search {
 
 namespace {
 
-constexpr size_t kStemmedBytesMin = 4;  // Redis's MINSTEMLEN
+constexpr size_t kStemmedBytesMin = 4;      // Redis's MINSTEMLEN
+constexpr uint64_t kElementDistance = 100;  // Redis's MULTI_TEXT_SLOP
+constexpr const char* kNotAVector = "a vector must be an array of numbers";
 
 Lifetime LifetimeOf(const Document& document) {
   const auto end = [](uint64_t ms) { return ms == 0 ? Lifetime::kForever : ms; };
@@ -33,15 +37,22 @@ std::string_view Trimmed(std::string_view text) {
   return text.empty() ? text : text.substr(text.find_first_not_of(kSpaces));
 }
 
-template <typename Float>
-std::string PackComponents(std::span<const JsonValue> components) {
+std::vector<JsonValue> ElementsOf(const JsonValue& array) {
+  CheckLimit(array.size(), kDocumentTermsMax, "terms in a field");
+  std::vector<JsonValue> values;
+  for (JsonChildren elements(array); elements.Next();) values.push_back(elements->value);
+  return values;
+}
+
+std::string PackComponents(VectorType type, std::span<const JsonValue> components) {
   std::string bytes;
-  for (const JsonValue& component : components) {
-    if (component.is_array()) FailUnsupported("more than one vector in a field");
-    if (!component.is_number()) Fail("a vector must be an array of numbers");
-    const auto number = static_cast<Float>(component.number());
-    bytes.append(reinterpret_cast<const char*>(&number), sizeof(number));
-  }
+  WithComponent(type, [&]<typename Float>(Float) {
+    for (const JsonValue& component : components) {
+      if (!component.is_number()) Fail(kNotAVector);
+      const auto number = static_cast<Float>(component.number());
+      bytes.append(reinterpret_cast<const char*>(&number), sizeof(number));
+    }
+  });
   return bytes;
 }
 
@@ -51,6 +62,12 @@ std::optional<Analysis> Analyzer::Analyze(std::string_view key,
                                           const std::optional<Document>& document) {
   if (!document || document->type != index_.type || !index_.Covers(key)) return std::nullopt;
   reader_.ResetWork();
+  Lifetime lifetime = LifetimeOf(*document);
+  if (index_.filter != nullptr) {
+    const uint64_t until_ms = index_.filter->PassesUntil(key, *document, reader_);
+    if (until_ms == 0) return std::nullopt;
+    lifetime.expires_ms = std::min(lifetime.expires_ms, until_ms);
+  }
   fields_.clear();
   terms_.clear();
   vector_.clear();
@@ -80,7 +97,7 @@ std::optional<Analysis> Analyzer::Analyze(std::string_view key,
   constexpr size_t kHeadBytes = 24;
   analysis.row.reserve(kHeadBytes + fields_.size());
   ByteWriter out(&analysis.row);
-  LifetimeOf(*document).Write(out);
+  lifetime.Write(out);
   out.Bytes(error);
   out.Varint(words_);
   out.Raw(fields_);
@@ -92,7 +109,8 @@ void Analyzer::AddHashField(const Field& field, const Document& document) {
   if (found == nullptr) {
     fields_ += static_cast<char>(IndexRow::State::kMissing);
   } else if (field.type == FieldType::kVector) {
-    AddVector(field, found->value, found->expires_ms);
+    AddVector(field, found->value);
+    FinishVectors(field, found->expires_ms);
   } else {
     AddText(field, found->value);
     FinishField(field, found->value, found->expires_ms);
@@ -106,20 +124,16 @@ void Analyzer::AddJsonField(const Field& field, const Document& document) {
     return;
   }
   const JsonValue first = values[0];
-  if (values.size() == 1 && first.is_array()) {
-    CheckLimit(first.size(), kDocumentTermsMax, "terms in a field");
-    values.clear();
-    for (JsonChildren elements(first); elements.Next();) values.push_back(elements->value);
-  }
-  std::erase_if(values, [](const JsonValue& value) { return value.type() == JsonType::kNull; });
+  if (values.size() == 1 && first.is_array()) values = ElementsOf(first);
+  const size_t nulls =
+      std::erase_if(values, [](const JsonValue& value) { return value.type() == JsonType::kNull; });
 
   if (values.empty()) {
     fields_ += static_cast<char>(IndexRow::State::kNull);
   } else if (field.type == FieldType::kVector) {
-    AddVector(
-        field,
-        field.vector.is_float64 ? PackComponents<double>(values) : PackComponents<float>(values),
-        0);
+    if (nulls > 0 && !values[0].is_array() && !index_.is_legacy()) Fail(kNotAVector);
+    AddJsonVectors(field, values);
+    FinishVectors(field, 0);
   } else {
     for (const JsonValue& value : values) AddJsonScalar(field, value);
     const bool keeps_array = first.is_array() && field.type != FieldType::kNumeric;
@@ -139,9 +153,23 @@ void Analyzer::AddJsonScalar(const Field& field, const JsonValue& value) {
   }
 }
 
-void Analyzer::AddVector(const Field& field, std::string_view bytes, uint64_t expires_ms) {
-  vector_ = PrepareVector(field.vector, bytes);
+// `values` are the components of one vector, or vectors.
+void Analyzer::AddJsonVectors(const Field& field, std::span<const JsonValue> values) {
+  if (!values[0].is_array()) return AddVector(field, PackComponents(field.vector.type, values));
+  if (index_.is_legacy()) Fail("several vectors in a field are indexed after `kindred finalize`");
+  CheckLimit(values.size(), kFieldVectorsMax, "vectors in a field");
+  for (const JsonValue& vector : values) {
+    if (!vector.is_array()) Fail(kNotAVector);
+    AddVector(field, PackComponents(field.vector.type, ElementsOf(vector)));
+  }
+}
+
+void Analyzer::AddVector(const Field& field, std::string_view bytes) {
+  vector_ += PrepareVector(field.vector, bytes);
   Charge(key_bytes_ + bytes.size());
+}
+
+void Analyzer::FinishVectors(const Field& field, uint64_t expires_ms) {
   std::string hash;
   ByteWriter(&hash).U64(Hash64(vector_));
   FinishField(field, hash, expires_ms);
@@ -154,7 +182,7 @@ void Analyzer::AddText(const Field& field, std::string_view text) {
     if (!number) FailAbout("Invalid numeric value: '{}'", text);
     AddTerm(NumberTerm(*number));
   } else if (field.type == FieldType::kGeo) {
-    const std::optional<GeoPoint> place = ParsePlace(text);
+    const std::optional<GeoPoint> place = ParsePlace(index_.is_legacy() ? text : Trimmed(text));
     if (!place) FailAbout("Invalid geo string: '{}'", text);
     AddTerm(PlaceTerm(*place));
   } else if (field.type == FieldType::kTag) {
@@ -166,7 +194,7 @@ void Analyzer::AddText(const Field& field, std::string_view text) {
 
 void Analyzer::AddTags(const Field& field, std::string_view text) {
   const auto add = [&](std::string_view tag) {
-    if (!tag.empty() || field.indexes_empty) AddTerm(TagTerm(field, tag));
+    if (!tag.empty() || field.indexes_empty) AddTerm(TagTerm(index_, field, tag));
   };
   if (field.separator == 0) return add(text);
   for (size_t begin = 0; begin <= text.size();) {
@@ -189,7 +217,7 @@ void Analyzer::AddWords(const Field& field, std::string_view text) {
     ++position_;
   });
   // No phrase reaches into the next element of an array.
-  ++position_;
+  position_ += index_.is_legacy() ? 1 : kElementDistance - 1;
 }
 
 void Analyzer::AddTerm(std::string term) {

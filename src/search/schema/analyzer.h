@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -20,7 +21,7 @@ namespace kindred::search {
 
 struct Analysis {
   std::string row;
-  std::map<size_t, std::string> vectors;  // by field
+  std::map<size_t, std::string> vectors;  // by field; several follow each other
 };
 
 class Analyzer {
@@ -36,7 +37,9 @@ class Analyzer {
   void AddHashField(const Field& field, const Document& document);
   void AddJsonField(const Field& field, const Document& document);
   void AddJsonScalar(const Field& field, const JsonValue& value);
-  void AddVector(const Field& field, std::string_view bytes, uint64_t expires_ms);
+  void AddJsonVectors(const Field& field, std::span<const JsonValue> values);
+  void AddVector(const Field& field, std::string_view bytes);
+  void FinishVectors(const Field& field, uint64_t expires_ms);
   void AddText(const Field& field, std::string_view text);
   void AddTags(const Field& field, std::string_view text);
   void AddWords(const Field& field, std::string_view text);

@@ -1,6 +1,7 @@
 #include "schema/definition_parser.h"
 
 #include <algorithm>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -8,6 +9,7 @@
 
 #include "json/json_path.h"
 #include "schema/argument_reader.h"
+#include "schema/document_filter.h"
 #include "schema/search_limits.h"
 #include "text/words.h"
 #include "tree/tree_stop.h"
@@ -29,13 +31,12 @@ VectorOptions ParseVectorOptions(ArgumentReader& outer) {
   options.is_hnsw = outer.Skip("HNSW");
   if (!options.is_hnsw && !outer.Skip("FLAT"))
     FailUnsupported("the vector algorithm " + std::string(outer.Text("VECTOR")));
-  bool has_type = false;
+  std::optional<VectorType> type;
   std::optional<Metric> metric;
   for (ArgumentReader in(outer.List("VECTOR")); !in.done();) {
     if (in.Skip("TYPE")) {
-      options.is_float64 = in.Skip("FLOAT64");
-      has_type = options.is_float64 || in.Skip("FLOAT32");
-      if (!has_type) FailUnsupported("the vector type " + std::string(in.Text("TYPE")));
+      type = SkipNameUpTo(VectorType::kBfloat16, in);
+      if (!type) FailUnsupported("the vector type " + std::string(in.Text("TYPE")));
     } else if (in.Skip("DIM")) {
       options.dimensions = in.Count("DIM", 1, kDimensionsMax);
     } else if (in.Skip("DISTANCE_METRIC")) {
@@ -55,8 +56,9 @@ VectorOptions ParseVectorOptions(ArgumentReader& outer) {
       in.ExpectEnd();
     }
   }
-  if (!has_type || !metric || options.dimensions == 0)
+  if (!type || !metric || options.dimensions == 0)
     Fail("Missing mandatory parameter: a vector field needs TYPE, DIM and DISTANCE_METRIC");
+  options.type = *type;
   options.metric = *metric;
   return options;
 }
@@ -118,8 +120,8 @@ Field ParseField(ArgumentReader& in, DocumentType document_type) {
 
 void ParseIndexOption(ArgumentReader& in, IndexDefinition& index) {
   if (in.done()) Fail("No schema found");
-  in.RefuseUnsupported({"FILTER", "LANGUAGE_FIELD", "SCORE_FIELD", "PAYLOAD_FIELD", "TEMPORARY",
-                        "NOOFFSETS", "NOFIELDS", "NOFREQS", "SKIPINITIALSCAN", "INDEXALL"});
+  in.RefuseUnsupported({"LANGUAGE_FIELD", "SCORE_FIELD", "PAYLOAD_FIELD", "TEMPORARY", "NOOFFSETS",
+                        "NOFIELDS", "NOFREQS", "SKIPINITIALSCAN", "INDEXALL"});
   if (in.Skip("ON")) {
     const std::optional<DocumentType> type = SkipNameUpTo(DocumentType::kJson, in);
     if (!type) Fail("Bad arguments for ON: expected HASH or JSON");
@@ -149,7 +151,14 @@ IndexDefinition ParseDefinition(std::span<const std::string_view> args) {
   index.name = in.Text("FT.CREATE");
   if (index.name.empty() || index.name.find_first_of("\r\n") != std::string::npos)
     Fail("ERR the name of an index cannot be empty or have a line break");
-  while (!in.Skip("SCHEMA")) ParseIndexOption(in, index);
+  std::optional<std::string_view> filter;
+  while (!in.Skip("SCHEMA")) {
+    if (in.Skip("FILTER")) {
+      filter = in.Text("FILTER");
+    } else {
+      ParseIndexOption(in, index);
+    }
+  }
   if (index.prefixes.empty()) index.prefixes.emplace_back();
 
   if (in.done()) Fail("Fields arguments are missing");
@@ -160,6 +169,7 @@ IndexDefinition ParseDefinition(std::span<const std::string_view> args) {
     index.fields.push_back(std::move(field));
     CheckLimit(index.fields.size(), kFieldsMax, "fields");
   }
+  if (filter) index.filter = std::make_shared<const DocumentFilter>(*filter, index);
   index.command.assign(args.begin(), args.end());
   return index;
 }

@@ -18,6 +18,18 @@ std::string_view NameOf(Metric metric) {
   return kNames[static_cast<size_t>(metric)];
 }
 
+std::string_view NameOf(VectorType type) {
+  constexpr std::string_view kNames[] = {"FLOAT32", "FLOAT64", "FLOAT16", "BFLOAT16"};
+  return kNames[static_cast<size_t>(type)];
+}
+
+std::string_view IndexDefinition::NewFeature() const {
+  for (const Field& field : fields) {
+    if (field.vector.type > VectorType::kFloat64) return NameOf(field.vector.type);
+  }
+  return filter == nullptr ? "" : "FILTER";
+}
+
 bool IndexDefinition::Covers(std::string_view key) const {
   return std::ranges::any_of(prefixes, [&](const auto& prefix) { return key.starts_with(prefix); });
 }

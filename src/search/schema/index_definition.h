@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -11,20 +12,24 @@
 
 namespace kindred::search {
 
+class DocumentFilter;
+
 enum class DocumentType : uint8_t { kHash, kJson };
 enum class FieldType : uint8_t { kTag, kNumeric, kText, kGeo, kVector };
 enum class Metric : uint8_t { kL2, kInnerProduct, kCosine };
 // How a node stores an index (index/index_keys.h). Release 0.3.0 knows only the first.
 enum class IndexFormat : uint8_t { kKeyed, kNumbered };
+enum class VectorType : uint8_t { kFloat32, kFloat64, kFloat16, kBfloat16 };
 
 // As FT.CREATE spells them.
 std::string_view NameOf(DocumentType type);
 std::string_view NameOf(FieldType type);
 std::string_view NameOf(Metric metric);
+std::string_view NameOf(VectorType type);
 
 struct VectorOptions {
   bool is_hnsw = false;
-  bool is_float64 = false;
+  VectorType type = VectorType::kFloat32;
   Metric metric = Metric::kL2;
   size_t dimensions = 0;
   size_t m = 16;
@@ -32,7 +37,10 @@ struct VectorOptions {
   size_t ef_runtime = 10;
   double epsilon = 0.01;
 
-  size_t bytes() const { return dimensions * (is_float64 ? sizeof(double) : sizeof(float)); }
+  // Of one vector.
+  size_t bytes() const {
+    return dimensions * (type == VectorType::kFloat32 ? 4 : type == VectorType::kFloat64 ? 8 : 2);
+  }
 };
 
 struct Field {
@@ -61,6 +69,8 @@ struct IndexDefinition {
   bool is_legacy() const { return format == IndexFormat::kKeyed; }
   // Names its data on a node, which may have it in both formats. No id has the highest bit.
   uint64_t data_id() const { return is_legacy() ? id : id | uint64_t{1} << 63; }
+  // Names something in it that release 0.3.0 cannot parse. Empty: there is nothing.
+  std::string_view NewFeature() const;
 
   uint64_t id = 0;  // never used for another index
   // FT.ALTER raises it and appends fields. All documents must then be indexed again, and the index
@@ -72,7 +82,8 @@ struct IndexDefinition {
 
   std::string name;
   DocumentType type = DocumentType::kHash;
-  std::vector<std::string> prefixes;  // never none; "" covers all keys
+  std::vector<std::string> prefixes;             // never none; "" covers all keys
+  std::shared_ptr<const DocumentFilter> filter;  // null: none
   std::string language = "english";
   double score = 1;
   std::optional<std::vector<std::string>> stop_words;  // sorted; nothing: the default ones

@@ -17,10 +17,11 @@ inline constexpr size_t kDimensionsMax = 32768;
 inline constexpr size_t kLinksMax = 512;
 inline constexpr size_t kEfConstructionMax = 4096;
 
-// A tag or word is cut off here.
+// A word is cut off here, and the rest of a tag is hashed.
 inline constexpr size_t kTermBytesMax = 4096;
 // Beyond these, a document is not indexed.
 inline constexpr size_t kDocumentTermsMax = 1'000'000;
+inline constexpr size_t kFieldVectorsMax = 10'000;
 inline constexpr size_t kDocumentIndexBytesMax = size_t{64} << 20;
 
 // Beyond these, a query fails.

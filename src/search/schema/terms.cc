@@ -8,9 +8,11 @@
 #include <cstring>
 #include <vector>
 
+#include "base/hash.h"
 #include "fmt/format.h"
 #include "schema/argument_reader.h"
 #include "schema/search_limits.h"
+#include "schema/vector_components.h"
 #include "text/words.h"
 #include "tree/tree_stop.h"
 
@@ -19,11 +21,18 @@ namespace kindred::search {
 namespace {
 
 constexpr uint64_t kSignBit = uint64_t{1} << 63;
+constexpr const char* kZeroInTag = "\xC0\x80";
+
+std::string TermOfBits(uint64_t bits) {
+  std::string term;
+  for (int shift = 63; shift >= 0; shift -= 7) term += static_cast<char>(0x80 | bits >> shift);
+  return term;
+}
 
 template <typename Float>
 std::string PrepareComponents(const VectorOptions& options, std::string_view bytes) {
   std::vector<Float> components(options.dimensions);
-  std::memcpy(components.data(), bytes.data(), bytes.size());
+  std::memcpy(static_cast<void*>(components.data()), bytes.data(), bytes.size());
   double squares = 0;
   for (const double component : components) squares += component * component;
   if (!std::isfinite(squares)) Fail("ERR a component of the vector is NaN, infinite or too large");
@@ -36,12 +45,22 @@ std::string PrepareComponents(const VectorOptions& options, std::string_view byt
 
 }  // namespace
 
-std::string TagTerm(const Field& field, std::string_view tag) {
-  tag = tag.substr(0, kTermBytesMax);
-  std::string term = field.is_case_sensitive ? std::string(tag) : FoldCase(tag);
+std::string TagTerm(const IndexDefinition& index, const Field& field, std::string_view tag) {
+  if (index.is_legacy()) tag = tag.substr(0, kTermBytesMax);
+  std::string term(tag);
+  if (!field.is_case_sensitive) term = index.is_legacy() ? FoldCase(tag) : FullLowerCase(tag);
+  if (!index.is_legacy() && term.size() > kTermBytesMax)
+    term.replace(kTermBytesMax, std::string::npos, TermOfBits(Hash64(term)));
   for (size_t at = term.find('\0'); at != std::string::npos; at = term.find('\0', at))
-    term.replace(at, 1, "\xC0\x80");
+    term.replace(at, 1, kZeroInTag);
   return term;
+}
+
+std::string TagOfTerm(std::string_view term) {
+  std::string tag(term);
+  for (size_t at = tag.find(kZeroInTag); at != std::string::npos; at = tag.find(kZeroInTag, at))
+    tag.replace(at, std::strlen(kZeroInTag), 1, '\0');
+  return tag.substr(0, kTermBytesMax);
 }
 
 std::string WordTerm(std::string_view word) {
@@ -51,11 +70,8 @@ std::string WordTerm(std::string_view word) {
 std::string StemTerm(std::string_view stem) { return WordTerm(stem).replace(0, 1, "s"); }
 
 std::string NumberTerm(double number) {
-  auto bits = std::bit_cast<uint64_t>(number == 0 ? 0.0 : number);
-  bits = (bits & kSignBit) != 0 ? ~bits : bits | kSignBit;
-  std::string term;
-  for (int shift = 63; shift >= 0; shift -= 7) term += static_cast<char>(0x80 | bits >> shift);
-  return term;
+  const auto bits = std::bit_cast<uint64_t>(number == 0 ? 0.0 : number);
+  return TermOfBits((bits & kSignBit) != 0 ? ~bits : bits | kSignBit);
 }
 
 std::string PlaceTerm(GeoPoint place) {
@@ -85,8 +101,9 @@ std::string PrepareVector(const VectorOptions& options, std::string_view bytes) 
   if (bytes.size() != options.bytes())
     Fail(fmt::format("ERR vector blob size ({}) does not match index's expected size ({})",
                      bytes.size(), options.bytes()));
-  return options.is_float64 ? PrepareComponents<double>(options, bytes)
-                            : PrepareComponents<float>(options, bytes);
+  return WithComponent(options.type, [&]<typename Float>(Float) {
+    return PrepareComponents<Float>(options, bytes);
+  });
 }
 
 }  // namespace kindred::search

@@ -2,6 +2,7 @@
 // zero byte, and those of numbers are in the order of the numbers.
 //
 //   tag    := its text                 a zero byte is C0 80, as in Java's modified UTF-8
+//           | its beginning, hash      if it is longer than kTermBytesMax
 //   word   := "w" text | "s" stem      a stem only where it differs from the word
 //   number := 10 bytes of 7 bits
 //   place  := the number that is its score in a sorted set (geo/geo_point.h)
@@ -19,7 +20,11 @@
 
 namespace kindred::search {
 
-std::string TagTerm(const Field& field, std::string_view tag);
+// In lower case, unless the field is CASESENSITIVE. The legacy format folds the case instead, and
+// has no hash.
+std::string TagTerm(const IndexDefinition& index, const Field& field, std::string_view tag);
+// Up to kTermBytesMax.
+std::string TagOfTerm(std::string_view term);
 // REQUIRES, for both: the text is folded
 std::string WordTerm(std::string_view word);
 std::string StemTerm(std::string_view stem);

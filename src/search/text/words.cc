@@ -65,6 +65,14 @@ std::string LowerCase(std::string_view text) {
       text, [](int32_t code, std::string* out) { AppendCharacter(utf8proc_tolower(code), out); });
 }
 
+std::string FullLowerCase(std::string_view text) {
+  return MapCharacters<absl::ascii_tolower>(text, [](int32_t code, std::string* out) {
+    constexpr int32_t kCapitalIWithDot = 0x130, kDotAbove = 0x307;
+    AppendCharacter(utf8proc_tolower(code), out);
+    if (code == kCapitalIWithDot) AppendCharacter(kDotAbove, out);
+  });
+}
+
 std::string UpperCase(std::string_view text) {
   return MapCharacters<absl::ascii_toupper>(
       text, [](int32_t code, std::string* out) { AppendCharacter(utf8proc_toupper(code), out); });
@@ -112,6 +120,29 @@ bool IsWithinEdits(std::string_view a, std::string_view b, size_t edits) {
     if (TakeCharacter(a) == TakeCharacter(b)) continue;
     return edits > 0 && (IsWithinEdits(a, b, edits - 1) || IsWithinEdits(whole_a, b, edits - 1) ||
                          IsWithinEdits(a, whole_b, edits - 1));
+  }
+  return true;
+}
+
+bool MatchesWildcards(std::string_view pattern, std::string_view word) {
+  std::string_view behind_star, untaken;  // by the last star
+  while (!pattern.empty() || !word.empty()) {
+    const size_t length = pattern.starts_with('\\') ? 2 : 1;
+    if (pattern.starts_with('*')) {
+      pattern = behind_star = pattern.substr(1);
+      if (pattern.empty()) return true;
+      untaken = word;
+    } else if (pattern.starts_with('?') && !word.empty()) {
+      pattern.remove_prefix(1);
+      TakeCharacter(word);
+    } else if (pattern.size() >= length && word.starts_with(pattern[length - 1])) {
+      pattern.remove_prefix(length);
+      word.remove_prefix(1);
+    } else {
+      if (TakeCharacter(untaken).empty()) return false;
+      pattern = behind_star;
+      word = untaken;
+    }
   }
   return true;
 }

@@ -14,6 +14,8 @@ namespace kindred::search {
 // Unicode's full case folding, for comparisons: "Straße" becomes "strasse".
 std::string FoldCase(std::string_view text);
 std::string LowerCase(std::string_view text);
+// With the one mapping to two characters, that of "İ".
+std::string FullLowerCase(std::string_view text);
 std::string UpperCase(std::string_view text);
 
 // A letter, a digit, "_", or any byte beyond ASCII.
@@ -29,6 +31,9 @@ void ForEachWord(std::string_view text, absl::FunctionRef<void(const std::string
 
 // Whether the Levenshtein distance, in characters, is at most `edits`. Each edit triples the time.
 bool IsWithinEdits(std::string_view a, std::string_view b, size_t edits);
+
+// In `pattern`, "*" is any characters, "?" is one, and a backslash quotes the next byte.
+bool MatchesWildcards(std::string_view pattern, std::string_view word);
 
 bool IsDefaultStopWord(std::string_view word);
 

@@ -1,12 +1,15 @@
 #include "vectors/distance.h"
 
+#include <algorithm>
 #include <array>
 #include <cmath>
 #include <cstddef>
 #include <cstring>
 #include <limits>
 #include <numeric>
+#include <type_traits>
 
+#include "schema/vector_components.h"
 #include "vectors/avx_kernels.h"
 
 namespace kindred::search {
@@ -51,13 +54,51 @@ Float DistanceWith(const FloatKernels& kernels, const VectorOptions& options, co
          SumOver<Float>(a, b, head, count, [](Float x, Float y) { return x * y; });
 }
 
+// Widens a part at a time, in loops of a fixed length, which the compiler vectorizes.
+template <typename Half>
+float HalfDistance(const FloatKernels& kernels, VectorOptions options, const char* a,
+                   const char* b) {
+  constexpr size_t kPart = 128;
+  using Floats = std::array<float, kPart>;
+  const auto widen = [&](const char* bytes, Floats& floats) {
+    std::array<Half, kPart> halves = {};
+    std::memcpy(static_cast<void*>(halves.data()), bytes, options.bytes());
+    for (size_t i = 0; i < kPart; ++i) floats[i] = halves[i];
+    return reinterpret_cast<const char*>(floats.data());
+  };
+  const double of_nothing = options.metric == Metric::kL2 ? 0 : 1;
+  double sum = of_nothing;
+  Floats x, y;
+  for (size_t left = options.dimensions; left > 0; left -= options.dimensions) {
+    options.dimensions = std::min(left, kPart);
+    sum += DistanceWith<float>(kernels, options, widen(a, x), widen(b, y)) - of_nothing;
+    a += options.bytes();
+    b += options.bytes();
+  }
+  return static_cast<float>(sum);
+}
+
 }  // namespace
 
 double Distance(const VectorOptions& options, const char* a, const char* b) {
   static const FloatKernels kernels = KernelsOfThisProcessor();
-  const double distance = options.is_float64 ? DistanceWith<double>({}, options, a, b)
-                                             : DistanceWith<float>(kernels, options, a, b);
+  const double distance = WithComponent(options.type, [&]<typename Float>(Float) -> double {
+    if constexpr (std::is_class_v<Float>) {
+      return HalfDistance<Float>(kernels, options, a, b);
+    } else {
+      return DistanceWith<Float>(std::is_same_v<Float, float> ? kernels : FloatKernels(), options,
+                                 a, b);
+    }
+  });
   return std::isnan(distance) ? std::numeric_limits<double>::infinity() : distance;
+}
+
+double NearestDistance(const VectorOptions& options, std::string_view vector,
+                       std::string_view vectors) {
+  double nearest = std::numeric_limits<double>::infinity();
+  for (; vectors.size() >= options.bytes(); vectors.remove_prefix(options.bytes()))
+    nearest = std::min(nearest, Distance(options, vector.data(), vectors.data()));
+  return nearest;
 }
 
 }  // namespace kindred::search

@@ -4,7 +4,10 @@
 #define NO_MANUAL_VECTORIZATION
 #include <hnswlib/hnswlib.h>
 
+#include <algorithm>
+#include <cstdlib>
 #include <cstring>
+#include <limits>
 #include <stdexcept>
 
 #include "vectors/distance.h"
@@ -14,8 +17,8 @@ namespace kindred::search {
 namespace {
 
 constexpr size_t kFirstCapacity = 256;
-// Of a vector that has moved. Relinking all would cost the cube of M.
-constexpr float kRelinkedNeighbors = 32;
+// Of the links of a vector that moves, so many are offered to each neighbor that it leaves.
+constexpr size_t kBypassCandidatesMax = 32;
 
 class PointerSpace final : public hnswlib::SpaceInterface<double> {
  public:
@@ -48,6 +51,38 @@ struct HnswGraph::Library {
     graph.setEf(1);
   }
 
+  std::span<uint32_t> Links(size_t slot, int layer) const {
+    hnswlib::linklistsizeint* const list = graph.get_linklist_at_level(slot, layer);
+    return {list + 1, graph.getListCount(list)};
+  }
+
+  void MakeRoom() {
+    if (graph.cur_element_count == graph.max_elements_)
+      graph.resizeIndex(graph.max_elements_ * 3 / 2);
+  }
+
+  // Each neighbor's link to `slot` is turned to the nearest other neighbor that it lacks. The
+  // library's updatePoint chooses all their links anew, which costs several insertions.
+  void Bypass(uint32_t slot, int layer) const {
+    const std::span<const uint32_t> neighbors = Links(slot, layer);
+    for (const uint32_t neighbor : neighbors) {
+      const std::span<uint32_t> links = Links(neighbor, layer);
+      const auto link = std::ranges::find(links, slot);
+      if (link == links.end()) continue;
+      double nearest = std::numeric_limits<double>::infinity();
+      for (const uint32_t other :
+           neighbors.last(std::min(neighbors.size(), kBypassCandidatesMax))) {
+        if (other == neighbor || std::ranges::find(links, other) != links.end()) continue;
+        const double distance =
+            graph.fstdistfunc_(graph.getDataByInternalId(neighbor),
+                               graph.getDataByInternalId(other), graph.dist_func_param_);
+        if (distance >= nearest) continue;
+        nearest = distance;
+        *link = other;
+      }
+    }
+  }
+
   std::unique_ptr<hnswlib::SpaceInterface<double>> space;
   hnswlib::HierarchicalNSW<double> graph;
 };
@@ -60,12 +95,14 @@ void HnswGraph::Put(size_t slot, const char* vector) try {
   if (is_broken_) return;
   hnswlib::HierarchicalNSW<double>& graph = library_->graph;
   if (slot == graph.cur_element_count) {
-    if (slot == graph.max_elements_) graph.resizeIndex(slot + slot / 2);
+    library_->MakeRoom();
     return graph.addPoint(&vector, slot);
   }
   // The library's ids are also given in order, so they are the slots.
   if (graph.isMarkedDeleted(slot)) graph.unmarkDelete(slot);
-  graph.updatePoint(&vector, slot, kRelinkedNeighbors / graph.maxM0_);
+  const int top = graph.element_levels_[slot];
+  for (int layer = 0; layer <= top; ++layer) library_->Bypass(slot, layer);
+  graph.repairConnectionsForUpdate(&vector, graph.enterpoint_node_, slot, top, graph.maxlevel_);
 } catch (const std::runtime_error&) {
   is_broken_ = true;
 }
@@ -77,6 +114,57 @@ void HnswGraph::Erase(size_t slot) {
 std::vector<std::pair<double, size_t>> HnswGraph::Nearest(const char* vector, size_t count) const {
   if (is_broken_) return {};
   return library_->graph.searchKnnCloserFirst(&vector, count);
+}
+
+std::span<const uint32_t> HnswGraph::LinksOf(size_t slot) const { return library_->Links(slot, 0); }
+
+void HnswGraph::WriteLinks(size_t slot, ByteWriter& out) const {
+  const int top = library_->graph.element_levels_[slot];
+  out.U8(top);
+  for (int layer = 0; layer <= top; ++layer) {
+    out.Varint(library_->Links(slot, layer).size());
+    for (const uint32_t link : library_->Links(slot, layer)) out.Varint(link);
+  }
+}
+
+// It sets what addPoint does. The library's own loadIndex needs a file, and trusts it.
+void HnswGraph::ReadLinks(const char* vector, ByteReader& in) {
+  library_->MakeRoom();
+  hnswlib::HierarchicalNSW<double>& graph = library_->graph;
+  const size_t slot = graph.cur_element_count++;
+  std::memset(graph.get_linklist0(slot), 0, graph.size_data_per_element_);
+  std::memcpy(graph.getDataByInternalId(slot), &vector, sizeof(vector));
+  graph.setExternalLabel(slot, slot);
+  graph.label_lookup_[slot] = slot;
+  const int top = in.U8();
+  if (top > 0) {
+    graph.linkLists_[slot] = static_cast<char*>(std::calloc(top, graph.size_links_per_element_));
+    if (graph.linkLists_[slot] == nullptr) return in.Fail();
+  }
+  graph.element_levels_[slot] = top;
+  if (top > graph.maxlevel_) {
+    graph.maxlevel_ = top;
+    graph.enterpoint_node_ = slot;
+  }
+  for (int layer = 0; layer <= top; ++layer) {
+    const uint64_t count = in.Varint();
+    if (count > (layer == 0 ? graph.maxM0_ : graph.maxM_)) return in.Fail();
+    graph.setListCount(graph.get_linklist_at_level(slot, layer), count);
+    for (uint32_t& link : library_->Links(slot, layer)) link = in.Varint();
+  }
+}
+
+bool HnswGraph::CheckLinks() const {
+  const std::vector<int>& tops = library_->graph.element_levels_;
+  const size_t count = library_->graph.cur_element_count;
+  for (size_t slot = 0; slot < count; ++slot) {
+    for (int layer = 0; layer <= tops[slot]; ++layer) {
+      for (const uint32_t link : library_->Links(slot, layer)) {
+        if (link >= count || link == slot || tops[link] < layer) return false;
+      }
+    }
+  }
+  return true;
 }
 
 }  // namespace kindred::search

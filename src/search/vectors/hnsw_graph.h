@@ -7,10 +7,13 @@
 #define KINDRED_VECTORS_HNSW_GRAPH_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
+#include <span>
 #include <utility>
 #include <vector>
 
+#include "base/bytes.h"
 #include "schema/index_definition.h"
 
 namespace kindred::search {
@@ -32,6 +35,17 @@ class HnswGraph {
   void Erase(size_t slot);
   // Distances and slots, the nearest first. `count` is also the width of the search, "ef".
   std::vector<std::pair<double, size_t>> Nearest(const char* vector, size_t count) const;
+
+  bool is_broken() const { return is_broken_; }
+
+  // links := top_layer:u8 (count:varint slot:varint*)+
+  void WriteLinks(size_t slot, ByteWriter& out) const;
+  // Appends a slot with those links. From then on only this and Erase may be called, until
+  // CheckLinks has returned true.
+  void ReadLinks(const char* vector, ByteReader& in);
+  bool CheckLinks() const;
+  // In the lowest layer.
+  std::span<const uint32_t> LinksOf(size_t slot) const;
 
  private:
   struct Library;

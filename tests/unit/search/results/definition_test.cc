@@ -21,7 +21,7 @@ TEST(Catalog, NamesWhatItRefusesAndStaysAsItWas) {
            {"FT.CREATE j", "No schema found"},
            {"FT.CREATE j SCHEMA t TAG t TEXT", "Duplicate field in schema - t"},
            {"FT.CREATE j SCHEMA t BLOB", "Invalid field type for field `t`, or a misplaced option"},
-           {"FT.CREATE j FILTER @a>1 SCHEMA t TAG", "ERR FILTER is not supported"},
+           {"FT.CREATE j FILTER a>1 SCHEMA t TAG", "Unknown symbol 'a'"},
            {"FT.CREATE j SCHEMA t TEXT PHONETIC dm:en", "ERR PHONETIC is not supported"},
            {"FT.CREATE j LANGUAGE chinese SCHEMA t TEXT", "ERR LANGUAGE chinese is not supported"},
            {"FT.CREATE j SCHEMA v VECTOR FLAT 2 TYPE INT8",

@@ -25,7 +25,8 @@ TEST(Query, FindsTags) {
              {{"@t:{new  york}", "[1 a]"},
               {R"(@t:{ann\@x\.org})", "[1 a]"},
               {R"(@t:{"ann@x.org"})", "[1 a]"},
-              {"@t:{ Straße | nothing }", "[1 b]"},
+              {"@t:{ Strasse | nothing }", "[1 b]"},
+              {"@t:{Straße}", "[0]"},
               {"@t:{ne*}", "[1 a]"},
               {"@t:{*sse}", "[1 b]"},
               {"@t:{*or*}", "[1 a]"},
@@ -165,7 +166,7 @@ TEST(Query, LeavesOutAFetchedDocumentThatNoLongerMatches) {
 TEST(Query, NamesWhatItRefuses) {
   SearchWorld world("SCHEMA s TEXT t TAG");
   ExpectKeys(world, {{"@g:[WITHIN $p]", "ERR GEOSHAPE is not supported"},
-                     {"(a b)=>{$slop: 1}", "ERR the attribute $slop is not supported"},
+                     {"(a b)=>{$phonetic: true}", "ERR the attribute $phonetic is not supported"},
                      {"@t:{x", "Syntax error at offset 5 near the end"},
                      {"@s:{x}", "Expected a TAG field at offset 2 near s"},
                      {"@s:*", "Syntax error at offset 4 near *"},
