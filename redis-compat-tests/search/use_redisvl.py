@@ -2,6 +2,8 @@
 
 import os
 
+from redis.commands.search.aggregation import AggregateRequest
+from redis.commands.search.query import Query
 from redisvl.extensions.cache.llm import SemanticCache
 from redisvl.extensions.message_history import MessageHistory
 from redisvl.extensions.router import Route, SemanticRouter
@@ -15,6 +17,19 @@ URL = os.environ["REDIS_URL"]
 DRINKS = [{"name": "sencha", "text": "steamed green tea", "price": 9, "place": "138,35", "v": [1, 0], "sale": "y"},
           {"name": "earl-grey", "text": "scented black tea", "price": 5, "place": "0,51", "v": [1, 1]},
           {"name": "mocha", "text": "black coffee", "price": 7, "place": "43,13", "v": [0, 1]}]
+
+
+def use_redis_py(search, storage):
+    def texts(query):
+        return [document.text for document in search.search(query.return_field("text")).docs]
+
+    assert texts(Query("steaming").highlight(["text"], ["[", "]"])) == ["[steamed] green tea"]
+    assert texts(Query("tea steamed").slop(1)) == ["steamed green tea"]
+    assert texts(Query("tea steamed").slop(0)) == texts(Query("tea steamed").slop(1).in_order()) == []
+    assert texts(Query("coffee").dialect(3)) == ['["black coffee"]' if storage == "json" else "black coffee"]
+    first = search.aggregate(AggregateRequest("*").sort_by("@price").cursor(count=2, max_idle=1.5))
+    rest = search.aggregate(first.cursor)
+    assert [[int(row[1]) for row in batch.rows] for batch in (first, rest)] == [[5, 7], [9]] and rest.cursor.cid == 0
 
 
 def use_index(storage, algorithm):
@@ -48,6 +63,10 @@ def use_index(storage, algorithm):
                            stopwords=None)) == "earl-grey mocha"
     assert names(AggregateHybridQuery("coffee", "text", [1, 0], "v", alpha=0.1, return_fields=["name"],
                                       stopwords=None)) == "mocha sencha earl-grey"
+    for scorer in ("BM25", "BM25STD.NORM", "BM25STD.TANH", "TFIDF", "TFIDF.DOCNORM", "DISMAX", "DOCSCORE"):
+        (found,) = index.query(TextQuery("coffee", "text", scorer, return_fields=["name"], stopwords=None))
+        assert found["name"] == "mocha" and found["score"] > 0, scorer
+    use_redis_py(index.client.ft(storage), storage)
     assert [len(page) for page in index.paginate(FilterQuery(return_fields=["name"]), page_size=2)] == [2, 1]
     assert [len(found) for found in index.batch_query([FilterQuery(Num("price") > n) for n in (5, 7)])] == [2, 1]
     index.delete(drop=True)

@@ -102,6 +102,52 @@ TEST(SearchSabotage, IndexFirst) {
   EXPECT_TRUE(JoinEndsWhileItsIndexerIsBehind({.index_first = false}));
 }
 
+// Each search for the three oldest of 60 documents meets writes that close the 30 oldest, or make
+// them the newest.
+std::string SearchAQueue(uint64_t seed, const Rules& rules) {
+  Operator op(seed, Operator::Servers(3, rules));
+  World& world = op.world();
+  const auto ignore = [](const std::string&) {};
+  const auto put = [&](int key, int number) {
+    world.Command(key % 3, {"hset", std::to_string(key), "n", std::to_string(number)}, {}, 1000,
+                  ignore);
+  };
+  op.Wait(1);
+  SubmitSearch(world, 0, {"ft.create", "i", "schema", "n", "numeric"}, ignore);
+  for (int step = 0; step < 20; ++step) {
+    for (int key = 0; key < 60; ++key) put(key, key);
+    op.Wait(0.3);
+    world.After(1 + world.random().Below(3000), [&put, step] {
+      for (int key = 0; key < 30; ++key) put(key, step % 2 == 0 ? -1 : 100 - key);
+    });
+    op.Wait(0.001);
+    std::string bytes;
+    SubmitSearch(world, step % 3,
+                 {"ft.search", "i", "@n:[0 inf]", "sortby", "n", "limit", "0", "3"},
+                 [&bytes](const std::string& its) { bytes = its; });
+    op.Wait(0.3);
+    ReplyNode reply;
+    if (!ParseReply(bytes, &reply).ok() || reply.items.size() != 7) return "a short page: " + bytes;
+    const auto number = [&](size_t rank) {
+      return std::stoi(reply.items[2 * rank].items.at(1).text);
+    };
+    if (number(1) > number(2) || number(2) > number(3) || number(3) > 32)
+      return "not the oldest: " + bytes;
+  }
+  return "";
+}
+
+TEST(Search, APageIsFullAndSortedBesideWriters) {
+  for (uint64_t seed = 1; seed <= 3; ++seed) EXPECT_EQ(SearchAQueue(seed, {}), "") << seed;
+}
+
+TEST(SearchSabotage, RankFetched) {
+  EXPECT_TRUE(IsCaughtWithin(20, &Rules::rank_fetched, SearchAQueue));
+}
+TEST(SearchSabotage, FillPages) {
+  EXPECT_TRUE(IsCaughtWithin(20, &Rules::fill_pages, SearchAQueue));
+}
+
 // Servers with an index of 40 documents.
 class SearchStory : public testing::Test {
  protected:
@@ -156,6 +202,19 @@ TEST_F(SearchStory, ABrokenLinkIsRoutedAround) {
   op_.SetCut({0}, {1}, true);
   op_.Wait(3);
   for (size_t node = 0; node < 3; ++node) EXPECT_EQ(Count(node), "*1\r\n:40\r\n") << node;
+}
+
+TEST_F(SearchStory, ACursorIsReadAroundABrokenLinkAndEndsWithItsNode) {
+  const std::string first = Ask(1, {"ft.aggregate", "i", "*", "withcursor", "count", "1"});
+  ReplyNode reply;
+  ASSERT_TRUE(ParseReply(first, &reply).ok());
+  const std::vector<std::string> read = {"ft.cursor", "read", "i",
+                                         std::to_string(reply.items.at(1).integer)};
+  op_.SetCut({0}, {1}, true);
+  op_.Wait(3);
+  for (size_t node = 0; node < 3; ++node) EXPECT_EQ(Ask(node, read), first) << node;
+  op_.world().CrashNode(1);
+  EXPECT_EQ(Ask(2, read), "-Cursor not found: its node does not answer\r\n");
 }
 
 TEST_F(SearchStory, AMinorityRefusesInTime) {

@@ -211,20 +211,26 @@ void Searches::Search(size_t node) {
   const std::string index = world_.random().Chance(0.8) ? "d" : "j";
   const uint64_t begin_us = world_.now_us();
   const bool aggregates = world_.random().Chance(0.7);
+  const int64_t limit = aggregates || begin_us % 2 == 0 ? 1000 : 3;
   const auto check = [=, this](const ReplyNode& reply) {
     Found found;
+    int64_t last = 0;
     for (size_t i = 1; i < reply.items.size(); ++i) {
       const std::string key =
           aggregates ? FieldOfRow(reply.items[i], "__key") : reply.items[i++].text;
       if (!found.emplace(key, std::stoll(FieldOfRow(reply.items.at(i), "n"))).second)
         Fail(key + " is found twice");
       if (!writes_.contains(key)) Fail(key + " was never written");
+      if (!aggregates && std::exchange(last, found[key]) > found[key]) Fail("a page is not sorted");
     }
-    aggregates ? CheckNumbers(index, found, begin_us) : CheckOdd(index, found, begin_us);
+    if (std::ssize(found) != std::min(reply.items[0].integer, limit)) Fail("a page is not full");
+    if (std::ssize(found) < limit) last = INT64_MAX;
+    aggregates ? CheckNumbers(index, found, begin_us) : CheckOdd(index, found, last, begin_us);
   };
-  Words args = aggregates ? Words{"ft.aggregate", index, "@n:[1 inf]", "load", "2", "@__key", "@n"}
-                          : Words{"ft.search", index, "@t:{odd}", "return", "1", "n"};
-  args.insert(args.end(), {"limit", "0", "1000", "timeout", "50"});
+  Words args = aggregates
+                   ? Words{"ft.aggregate", index, "@n:[1 inf]", "load", "2", "@__key", "@n"}
+                   : Words{"ft.search", index, "@t:{odd}", "return", "1", "n", "sortby", "n"};
+  args.insert(args.end(), {"limit", "0", std::to_string(limit), "timeout", "50"});
   Ask(node, args, check);
 }
 
@@ -260,10 +266,13 @@ void Searches::CheckNumbers(const std::string& index, const Found& found, uint64
   }
 }
 
-void Searches::CheckOdd(const std::string& index, const Found& found, uint64_t begin_us) {
+void Searches::CheckOdd(const std::string& index, const Found& found, int64_t until,
+                        uint64_t begin_us) {
   for (const auto& [key, writes] : writes_) {
     const int64_t number = found.contains(key) ? found.at(key) : kAbsent;
-    const auto fits = [number](int64_t its) { return number == (its % 2 == 1 ? its : kAbsent); };
+    const auto fits = [=](int64_t its) {
+      return number == (its % 2 == 1 ? its : kAbsent) || (number == kAbsent && its >= until);
+    };
     if (key.starts_with(index) && Explain(key, fits, begin_us) == nullptr)
       return Fail(fmt::format("{} is {} for a search of odd ones of {} us", key, number, begin_us));
   }

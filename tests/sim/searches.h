@@ -1,7 +1,8 @@
 // Clients that write documents in every way, and search them at any node. Each write gives its
 // document a number of its own. For every key, a search must find a write that was not refused, and
 // that no acknowledged write had replaced when the search began. What a search has found counts as
-// acknowledged from then on, so a write that is found and then lost is noticed too.
+// acknowledged from then on, so a write that is found and then lost is noticed too. A page must
+// be sorted and full, and pass over no key that belongs before its end.
 #ifndef KINDRED_TESTS_SIM_SEARCHES_H_
 #define KINDRED_TESTS_SIM_SEARCHES_H_
 
@@ -69,7 +70,8 @@ class Searches {
   void Search(size_t node);
   void Ask(size_t node, const Words& args, std::function<void(const ReplyNode&)> check);
   void CheckNumbers(const std::string& index, const Found& found, uint64_t begin_us);
-  void CheckOdd(const std::string& index, const Found& found, uint64_t begin_us);
+  // Numbers from `until` on may be left out.
+  void CheckOdd(const std::string& index, const Found& found, int64_t until, uint64_t begin_us);
   Write* Explain(const std::string& key, const std::function<bool(int64_t)>& fits,
                  uint64_t begin_us);
 

@@ -427,6 +427,13 @@ def test_search_works_through_either_release(directory: str) -> None:
         new("ft.create", "docs", *indexes.SCHEMA)
         new.pipeline([indexes.document(i) for i in range(50, 100)])
         assert indexes.count(old) == indexes.count(new) == 100
+        for query in ("ft.search docs @kind:{k1} withscores sortby n desc limit 2 3",
+                      "ft.aggregate docs * load * limit 0 9 apply @n+1 as m sortby 2 @n desc"):
+            assert new(*query.split()) == old(*query.split()), query
+        for query in ("ft.search docs * dialect 3", "ft.search docs * withscores scorer tfidf",
+                      "ft.search docs * highlight", "ft.search docs * slop 1",
+                      "ft.aggregate docs * withcursor", "ft.hybrid docs search * vsim @v $v"):
+            assert indexes.error_of(new, *query.split()).endswith("until all nodes are upgraded"), query
 
 
 def test_an_index_has_what_the_release_has_written(directory: str) -> None:

@@ -21,6 +21,7 @@
 #include "indexing/catalogs.h"
 #include "indexing/index_builds.h"
 #include "request/settings.h"
+#include "results/cursors.h"
 #include "state/cluster_state.h"
 #include "state/current_roster.h"
 #include "state/flush_watermarks.h"
@@ -82,6 +83,7 @@ class Indexes {
   bool MayMarkKeys(const CommandRow& row, Args args, uint8_t db);
 
   search::VectorCache& vectors() { return vectors_; }
+  search::Cursors& cursors() { return cursors_; }
   Counters& counters() { return counters_; }
 
   // Queries on workers end soon, as the process does.
@@ -100,6 +102,7 @@ class Indexes {
 
   const Deps deps_;
   search::VectorCache vectors_;
+  search::Cursors cursors_;
   Counters counters_;
   std::atomic<bool> is_stopped_ = false;
 

@@ -67,7 +67,7 @@ void KeyCommands::Add(size_t index, JobResult&& result) {
   ++ended_;
   result_.after = std::max(result_.after, result.after);
   result_.bytes += result.reply.size();
-  if (result_.bytes > kBytesMax)
+  if (command_.earlier_bytes + result_.bytes > kBytesMax)
     result = JobResult::Rejected("ERR the search reads more than 512 MiB of documents");
   if (result.outcome == Outcome::kDone) {
     result_.replies[index] = std::move(result.reply);

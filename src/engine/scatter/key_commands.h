@@ -20,7 +20,8 @@ class KeyCommands : public std::enable_shared_from_this<KeyCommands> {
   struct Command {
     const CommandRow& row;
     uint8_t db = 0;
-    uint64_t connection = 0;  // see Request
+    uint64_t connection = 0;   // see Request
+    size_t earlier_bytes = 0;  // of replies that count against the same limit
   };
   struct Result {
     std::vector<std::string> replies;  // by key

@@ -46,7 +46,7 @@ void PrimarySearch::Begin(const Turn& turn) {
   using What = SearchTell::What;
   const uint32_t vnodes = turn.topology().vnode_count();
   const bool are_valid =
-      !ask_.vnodes.empty() && ask_.vnodes.back() < vnodes &&
+      ask_.args.size() > 1 && !ask_.vnodes.empty() && ask_.vnodes.back() < vnodes &&
       std::ranges::adjacent_find(ask_.vnodes, std::greater_equal()) == ask_.vnodes.end();
   if (!are_valid || !HasIndex() || !parts_.clock.knows_time() || turn.view->has_left())
     return End(What::kAskAgain, {}, turn);
@@ -196,7 +196,7 @@ bool PrimarySearch::ReadMarked() {
 void PrimarySearch::Answer(SearchWorkers::Seat& seat) {
   if (search_ == nullptr || search_->format() != index_->format) {
     const std::vector<std::string_view> args(ask_.args.begin(), ask_.args.end());
-    auto parsed = search::Search::Parse(index_, args);
+    auto parsed = search::Search::Parse(index_, args, {ask_.round});
     if (!parsed.ok()) {
       answer_ = parsed.status();
       return;

@@ -15,6 +15,7 @@ namespace kindred {
 struct SearchCommand {
   static SearchCommand Of(const Request& request);
   std::vector<std::string_view> Views() const { return {args.begin(), args.end()}; }
+  const std::string& index_name() const { return args[row->name == "ft.cursor" ? 2 : 1]; }
   // An error unless its user may read, or else write, all keys that the index covers.
   absl::Status CheckAccess(const Indexes& indexes, const search::IndexDefinition& index,
                            bool writes) const;

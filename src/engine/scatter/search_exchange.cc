@@ -6,6 +6,17 @@
 
 namespace kindred {
 
+namespace {
+
+SearchTell TellOfCursor(Indexes& indexes, const SearchAsk& ask, const Turn& turn) {
+  const std::vector<std::string_view> args(ask.args.begin(), ask.args.end());
+  auto batch = indexes.cursors().Answer(ask.index, args, turn.now_ms);
+  if (!batch.ok()) return {ask.id, SearchTell::What::kError, std::string(batch.status().message())};
+  return {ask.id, SearchTell::What::kAnswer, *std::move(batch)};
+}
+
+}  // namespace
+
 const SearchExchange::VnodesByPeer& SearchExchange::Primaries(const ClusterView& view) {
   if (std::exchange(view_version_, view.version()) == view.version() && !primaries_.empty())
     return primaries_;
@@ -28,6 +39,7 @@ void SearchExchange::Ask(Peer primary, SearchAsk ask, std::shared_ptr<const sear
     ask.relay_to = hop == primary ? 0 : turn.view->NumberOf(primary);
     return turn.out->sends.push_back({hop, turn.loop, std::move(ask)});
   }
+  if (ask.vnodes.empty()) return End(TellOfCursor(deps_.parts.indexes, ask, turn), 0, turn);
   const auto end = [this](SearchTell&& tell, uint64_t after, const Turn& later) {
     End(std::move(tell), after, later);
   };

@@ -3,8 +3,11 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/hash.h"
+#include "fmt/format.h"
 #include "indexing/own_documents.h"
 #include "request/document_command.h"
+#include "scatter/cursor_ids.h"
 
 namespace kindred {
 
@@ -21,27 +24,38 @@ JobResult RejectedFor(const absl::Status& status) {
   return JobResult::Rejected(std::string(status.message()));
 }
 
+bool HasRounds(const Turn& turn) { return turn.view->peer_version() >= kSearchRoundsVersion; }
+
 }  // namespace
 
 void SearchRun::Work::Parse() {
-  auto parsed = search::Search::Parse(index, command.Views());
+  auto parsed = search::Search::Parse(index, command.Views(), round);
   status = parsed.status();
   if (parsed.ok()) search = *std::move(parsed);
 }
 
-void SearchRun::Work::Merge() {
-  auto merged = search->Merge(answers);
-  status = merged.status();
-  if (merged.ok()) keys = *std::move(merged);
-}
+void SearchRun::Work::Merge() { ReplyUnless(search->Merge(std::exchange(answers, {}))); }
 
-void SearchRun::Work::Reply() {
+void SearchRun::Work::Supply() {
   std::vector<std::optional<search::Document>> read;
   read.reserve(documents.size());
   for (std::string& each : documents) read.push_back(DocumentOfReply(std::exchange(each, {})));
-  ReplyWriter writer(&reply, command.protocol, command.reply_bytes_max);
-  search->Reply(read, writer);
-  writer.Finish();
+  ReplyUnless(search->Supply(std::move(read)));
+}
+
+void SearchRun::Work::ReplyUnless(absl::StatusOr<search::Demand> demanded) {
+  status = demanded.status();
+  if (!demanded.ok()) return;
+  demand = *std::move(demanded);
+  if (!replies) {
+    demand.keys = search->TakeKeys();
+  } else if (demand.empty()) {
+    ReplyWriter writer(&reply, command.protocol, command.reply_bytes_max);
+    search->Reply(context, writer);
+    writer.Finish();
+  } else if (!demand.needs_round) {
+    return;
+  }
   search = nullptr;  // a large one takes long to free
 }
 
@@ -51,6 +65,7 @@ SearchRun::SearchRun(const Deps& deps, SearchCommand command, Job::Then then, On
       on_keys_(std::move(on_keys)),
       work_(std::make_shared<Work>()) {
   work_->command = std::move(command);
+  work_->replies = on_keys_ == nullptr;
 }
 
 SearchRun::~SearchRun() { CancelQuestions(); }
@@ -58,14 +73,17 @@ SearchRun::~SearchRun() { CancelQuestions(); }
 void SearchRun::Begin(const Turn& turn) {
   if (begun_ms_ == 0) begun_ms_ = turn.now_ms;
   const SearchCommand& command = work_->command;
-  const auto index = deps_.parts.indexes.Current()->catalogs[command.db].Find(command.args[1]);
+  const auto index = deps_.parts.indexes.Current()->catalogs[command.db].Find(command.index_name());
   const absl::Status status =
       index.ok() ? command.CheckAccess(deps_.parts.indexes, **index, on_keys_ != nullptr)
                  : index.status();
   if (!status.ok()) return End(RejectedFor(status), turn);
   work_->index = *index;
   work_->answers.clear();
-  answer_bytes_ = 0;
+  const Rules& rules = deps_.parts.settings.rules;
+  work_->round = {HasRounds(turn) ? rounds_ : uint8_t{0}, !Sabotaged(rules.rank_fetched),
+                  !Sabotaged(rules.fill_pages)};
+  answer_bytes_ = document_bytes_ = 0;
   size_t bytes = 0;
   for (const std::string& arg : command.args) bytes += arg.size() + 1;
   Compute(&Work::Parse, bytes, &SearchRun::AskAll, turn);
@@ -79,6 +97,7 @@ void SearchRun::Compute(void (Work::*task)(), size_t bytes, Next next, const Tur
     self->work_->status.ok() ? (*self.*next)(then)
                              : self->End(RejectedFor(self->work_->status), then);
   };
+  work_->context.elapsed_ms = turn.now_ms - begun_ms_ + 1;  // rounded up
   const bool is_light = task == &Work::Parse || work_->search->is_light();
   if (bytes > kBytesOnLoopMax || !is_light) {
     return deps_.workers.Run(
@@ -91,7 +110,16 @@ void SearchRun::Compute(void (Work::*task)(), size_t bytes, Next next, const Tur
 
 // --- the first phase
 
-void SearchRun::AskAll(const Turn& turn) { Ask(deps_.exchange.Primaries(*turn.view), turn); }
+void SearchRun::AskAll(const Turn& turn) {
+  if (const std::optional<uint64_t> cursor = work_->search->used_cursor())
+    return Ask({{OwnerOfCursor(*turn.view, *cursor), {}}}, turn);
+  if (work_->search->opens_cursor()) {
+    const std::string unique =
+        fmt::format("{} {} {}", turn.time_ms, turn.loop, deps_.parts.ids.Next());
+    work_->context.cursor_id = NewCursorId(*turn.view, Hash64(unique));
+  }
+  Ask(deps_.exchange.Primaries(*turn.view), turn);
+}
 
 // An answer may come at once, so all questions are noted first.
 void SearchRun::Ask(const SearchExchange::VnodesByPeer& primaries, const Turn& turn) {
@@ -100,9 +128,9 @@ void SearchRun::Ask(const SearchExchange::VnodesByPeer& primaries, const Turn& t
     const uint64_t id = deps_.parts.ids.Next();
     asked_[id] = vnodes;
     asks.emplace_back(
-        peer,
-        SearchAsk{id, work_->command.db, work_->index->id, work_->index->revision,
-                  static_cast<uint32_t>(work_->search->timeout_ms()), work_->command.args, vnodes});
+        peer, SearchAsk{id, work_->command.db, work_->index->id, work_->index->revision,
+                        static_cast<uint32_t>(work_->search->timeout_ms()), work_->command.args,
+                        vnodes, 0, work_->round.number});
   }
   const auto hear = [weak = weak_from_this()](SearchTell&& tell, uint64_t after, const Turn& then) {
     if (const auto self = weak.lock()) self->OnTell(std::move(tell), after, then);
@@ -117,7 +145,15 @@ void SearchRun::OnTell(SearchTell&& tell, uint64_t after, const Turn& turn) {
   using What = SearchTell::What;
   const auto asked = asked_.extract(tell.id);
   CHECK(!asked.empty());
-  if (tell.what == What::kError) return End(JobResult::Rejected(tell.bytes), turn);
+  if (tell.what == What::kError) {
+    // This node has accepted the command, so the refusal is that of an earlier release.
+    if (work_->round.is_legacy() && tell.bytes.ends_with(" is not supported"))
+      tell.bytes += " until all nodes are upgraded";
+    return End(JobResult::Rejected(tell.bytes), turn);
+  }
+  // A second question might skip the rows of a lost answer.
+  if (tell.what != What::kAnswer && work_->search->used_cursor())
+    return End(JobResult::Rejected("Cursor not found: its node does not answer"), turn);
   if (tell.what == What::kAnswer) {
     after_ = std::max(after_, after);
     answer_bytes_ += work_->answers.emplace_back(std::move(tell.bytes)).size();
@@ -131,7 +167,7 @@ void SearchRun::OnTell(SearchTell&& tell, uint64_t after, const Turn& turn) {
     is_building_ = tell.what == What::kBuilding;
   }
   if (asked_.empty() && unanswered_.empty())
-    Compute(&Work::Merge, answer_bytes_, &SearchRun::Fetch, turn);
+    Compute(&Work::Merge, answer_bytes_, &SearchRun::MeetDemand, turn);
 }
 
 void SearchRun::OnTick(const Turn& turn) {
@@ -143,7 +179,9 @@ void SearchRun::AskAgain(const Turn& turn) {
   const auto index =
       deps_.parts.indexes.Current()->catalogs[work_->command.db].FindById(work_->index->id);
   const bool has_joined = unanswered_.back() >= turn.topology().vnode_count();
-  if (index == nullptr || index->revision != work_->index->revision || has_joined) {
+  const bool is_downgraded = !work_->round.is_legacy() && !HasRounds(turn);
+  if (index == nullptr || index->revision != work_->index->revision || has_joined ||
+      is_downgraded) {
     CancelQuestions();
     return Begin(turn);
   }
@@ -177,26 +215,40 @@ std::optional<JobResult> SearchRun::ReasonToGiveUp(const Turn& turn) const {
 
 // --- the second phase
 
-void SearchRun::Fetch(const Turn& turn) {
+void SearchRun::MeetDemand(const Turn& turn) {
   // Every vnode has answered.
   CHECK(asked_.empty());
   CHECK(unanswered_.empty());
-  if (on_keys_ != nullptr) return on_keys_(std::move(work_->keys), turn);
-  if (!work_->search->needs_documents())
-    return Compute(&Work::Reply, answer_bytes_, &SearchRun::Answer, turn);
+  if (on_keys_ != nullptr) return on_keys_(std::move(work_->demand.keys), turn);
+  if (work_->demand.empty()) return Answer(turn);
+  if (!work_->demand.needs_round) return Fetch(turn);
+  ++rounds_;
+  Begin(turn);
+}
+
+void SearchRun::Fetch(const Turn& turn) {
   const auto go_on = [weak = weak_from_this()](KeyCommands::Result&& result, const Turn& then) {
     const auto self = weak.lock();
     if (self == nullptr) return;
     if (result.failure.has_value()) return self->End(*std::move(result.failure), then);
     self->after_ = std::max(self->after_, result.after);
     self->work_->documents = std::move(result.replies);
-    self->Compute(&Work::Reply, self->answer_bytes_ + result.bytes, &SearchRun::Answer, then);
+    self->document_bytes_ += result.bytes;
+    self->Compute(&Work::Supply, self->answer_bytes_ + self->document_bytes_,
+                  &SearchRun::MeetDemand, then);
   };
-  KeyCommands::Run(deps_.parts, {DocumentRow(), work_->command.db, work_->command.connection},
-                   std::move(work_->keys), go_on, turn);
+  KeyCommands::Run(deps_.parts,
+                   {DocumentRow(), work_->command.db, work_->command.connection, document_bytes_},
+                   std::move(work_->demand.keys), go_on, turn);
 }
 
 void SearchRun::Answer(const Turn& turn) {
+  std::optional<search::Cursor>& cursor = work_->context.cursor;
+  if (cursor) {
+    const absl::Status status = deps_.parts.indexes.cursors().Open(
+        work_->index->id, work_->context.cursor_id, *std::move(cursor), turn.now_ms);
+    if (!status.ok()) return End(RejectedFor(status), turn);
+  }
   End({Outcome::kDone, after_, std::move(work_->reply)}, turn);
 }
 

@@ -1,5 +1,6 @@
 // One search at its coordinator, in two phases. The primaries of all vnodes answer with their best
-// keys, which are merged. Then the documents of the page are read, as GET would.
+// keys, which are merged. Then the documents of the page are read, as GET would. If they have
+// changed, more are read, or both phases are repeated (results/round.h).
 //
 // Vnodes whose primary cannot answer are asked for again, at whichever node is their primary then.
 // If that does not succeed in time the search fails: it never leaves a vnode out.
@@ -43,16 +44,20 @@ class SearchRun : public std::enable_shared_from_this<SearchRun> {
   struct Work {
     SearchCommand command;
     search::Catalog::Definition index;
+    search::Round round;
+    bool replies = true;
     absl::Status status;
     std::shared_ptr<search::Search> search;
     std::vector<std::string> answers;
-    std::vector<std::string> keys;
+    search::Demand demand;
     std::vector<std::string> documents;  // as replies to _document
+    search::Search::Context context;
     std::string reply;
 
     void Parse();
     void Merge();
-    void Reply();
+    void Supply();
+    void ReplyUnless(absl::StatusOr<search::Demand> demanded);
   };
   using Next = void (SearchRun::*)(const Turn&);
 
@@ -62,6 +67,7 @@ class SearchRun : public std::enable_shared_from_this<SearchRun> {
   void OnTell(SearchTell&& tell, uint64_t after, const Turn& turn);
   void AskAgain(const Turn& turn);
   std::optional<JobResult> ReasonToGiveUp(const Turn& turn) const;
+  void MeetDemand(const Turn& turn);
   void Fetch(const Turn& turn);
   void Answer(const Turn& turn);
   void End(JobResult&& result, const Turn& turn);
@@ -74,6 +80,8 @@ class SearchRun : public std::enable_shared_from_this<SearchRun> {
   std::map<uint64_t, std::vector<uint32_t>> asked_;  // vnodes, by the id of their question
   std::vector<uint32_t> unanswered_;                 // to be asked for again
   size_t answer_bytes_ = 0;
+  size_t document_bytes_ = 0;
+  uint8_t rounds_ = 1;
   uint64_t after_ = 0;
   uint64_t begun_ms_ = 0;
   uint64_t again_ms_ = 0;

@@ -1,5 +1,7 @@
 #include "scatter/search_service.h"
 
+#include <set>
+
 #include "base/check.h"
 #include "command/handler_tools.h"
 #include "indexing/indexer.h"
@@ -23,6 +25,17 @@ std::unique_ptr<Indexer> NewIndexer(const SearchParts& parts) {
 bool DeletesDocuments(const Request& request) {
   return request.row->name == "ft.dropindex" && request.args.size() == 3 &&
          SameWord(request.args[2], "dd");
+}
+
+void SweepCursors(Indexes& indexes, uint64_t now_ms) {
+  std::set<uint64_t> ids;  // read only if there is a cursor
+  indexes.cursors().Sweep(now_ms, [&](uint64_t id) {
+    if (ids.empty()) {
+      const auto snapshot = indexes.Current();
+      for (const DbIndex& each : snapshot->catalogs.All()) ids.insert(each.definition->id);
+    }
+    return ids.contains(id);
+  });
 }
 
 }  // namespace
@@ -126,7 +139,10 @@ void SearchService::OnLinkDown(Peer peer, const Turn& turn) {
 }
 
 void SearchService::OnTick(const Turn& turn) {
-  if (indexer_ != nullptr) indexer_->OnTick(turn);
+  if (indexer_ != nullptr) {
+    indexer_->OnTick(turn);
+    SweepCursors(parts_.indexes, turn.now_ms);
+  }
   workers_->OnTick(turn);
   checks_->OnTick(turn);
   exchange_->OnTick(turn);

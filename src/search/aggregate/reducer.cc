@@ -4,6 +4,7 @@
 #include <bit>
 #include <cmath>
 #include <optional>
+#include <string>
 #include <utility>
 
 namespace kindred::search {
@@ -42,12 +43,26 @@ void ReducerState::Add(const Reducer& reducer, const Row& row) {
     ++moments_.count;
   } else if (reducer.function == kFirst) {
     OfferFirst(reducer, {row[reducer.by.column], row[0], value});
+  } else if (reducer.function == kCountDistinct && value.type == Cell::Type::kList) {
+    std::string whole;  // A list counts as one value.
+    ByteWriter out(&whole);
+    value.Write(out);
+    AddValue(Cell::Text(whole), 1);
   } else if (reducer.function == kCountDistinct || reducer.function == kList) {
     AddValue(value, 1);
-  } else if (const std::optional<double> number = value.ToNumber()) {
-    moments_.Add({1, *number, 0, *number, *number});
-    if (reducer.function == kQuantile) AddValue(Cell::Number(number), 1);
+  } else {
+    AddNumber(reducer, value);
+    // As in Redis, only these two look into a list.
+    if (reducer.function != kQuantile && reducer.function != kDeviation) return;
+    for (const Cell& item : value.items) AddNumber(reducer, item);
   }
+}
+
+void ReducerState::AddNumber(const Reducer& reducer, const Cell& value) {
+  const std::optional<double> number = value.ToNumber();
+  if (!number) return;
+  moments_.Add({1, *number, 0, *number, *number});
+  if (reducer.function == Reducer::Function::kQuantile) AddValue(Cell::Number(number), 1);
 }
 
 void ReducerState::Write(ByteWriter& out) const {

@@ -56,6 +56,7 @@ class ReducerState {
     double min = std::numeric_limits<double>::infinity(), max = -min;
   };
 
+  void AddNumber(const Reducer& reducer, const Cell& value);
   void AddValue(const Cell& value, uint64_t occurrences);
   void OfferFirst(const Reducer& reducer, Row candidate);
   Cell Quantile(double quantile) const;

@@ -12,7 +12,7 @@ std::unique_ptr<Collector> Stage::NewCollector(size_t width) const {
   return std::make_unique<TopRows>(ordering, width);
 }
 
-void Stage::Feed(Row& row, Collector& collector, Deadline& deadline) const {
+bool Stage::Apply(Row& row, Deadline& deadline) const {
   size_t bytes = 0;
   for (const Step& step : steps) {
     Cell result = step.expression.Evaluate(row, deadline);
@@ -21,10 +21,14 @@ void Stage::Feed(Row& row, Collector& collector, Deadline& deadline) const {
       CheckLimit(bytes, kResultBytesMax, "bytes of results");
       row[*step.output] = std::move(result);
     } else if (!result.IsTrue()) {
-      return;
+      return false;
     }
   }
-  collector.Add(row, deadline);
+  return true;
+}
+
+void Stage::Feed(Row& row, Collector& collector, Deadline& deadline) const {
+  if (Apply(row, deadline)) collector.Add(row, deadline);
 }
 
 }  // namespace kindred::search

@@ -21,6 +21,8 @@ struct Stage {
   };
 
   std::unique_ptr<Collector> NewCollector(size_t width) const;
+  // Runs the steps. False: a filter drops the row.
+  bool Apply(Row& row, Deadline& deadline) const;
   void Feed(Row& row, Collector& collector, Deadline& deadline) const;
 
   std::vector<Step> steps = {};

@@ -12,8 +12,8 @@ int SortKey::Compare(const Cell& a, const Cell& b) const {
   return is_descending ? b.Compare(a) : a.Compare(b);
 }
 
-bool TopRows::Precedes::operator()(const Row& a, const Row& b) const {
-  for (const SortKey& key : ordering->keys) {
+bool Ordering::Precedes(const Row& a, const Row& b) const {
+  for (const SortKey& key : keys) {
     if (const int order = key.Compare(a[key.column], b[key.column]); order != 0) return order < 0;
   }
   return a[0] < b[0];

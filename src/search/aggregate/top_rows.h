@@ -25,6 +25,10 @@ struct SortKey {
 };
 
 struct Ordering {
+  bool Precedes(const Row& a, const Row& b) const;
+  // The rank behind the last row that it keeps.
+  size_t end() const { return count ? offset + *count : SIZE_MAX; }
+
   std::vector<SortKey> keys = {};
   size_t offset = 0;
   std::optional<size_t> count = {};  // nothing: all
@@ -42,13 +46,11 @@ class TopRows final : public Collector {
 
  private:
   struct Precedes {
-    bool operator()(const Row& a, const Row& b) const;
+    bool operator()(const Row& a, const Row& b) const { return ordering->Precedes(a, b); }
     const Ordering* ordering;
   };
 
-  bool is_full() const {
-    return ordering_.count && heap_.size() >= ordering_.offset + *ordering_.count;
-  }
+  bool is_full() const { return heap_.size() >= ordering_.end(); }
   bool Wants(const Row& row) const;
   void Keep(Row row);
 

@@ -95,7 +95,13 @@ std::optional<double> Evaluator::Test(const Condition& condition,
 }
 
 double Evaluator::Score() {
-  return statistics_ ? index_.score * Test(query_.filter, &*statistics_).value_or(0) : 0;
+  return FinalScore(statistics_ ? Test(query_.filter, &*statistics_).value_or(0) : 0);
+}
+
+double Evaluator::FinalScore(double sum) {
+  const auto distance_to = [this](size_t clause) { return DistanceTo(clause); };
+  IndexRow& whole = query_.scoring.needs_row() ? row() : row_;  // otherwise it is not looked at
+  return Matcher(index_, query_, whole, distance_to, deadline_).FinalScore(sum);
 }
 
 double Evaluator::CountDocumentsWith(const Condition& word) {
@@ -132,7 +138,7 @@ void Evaluator::PrepareScores() {
   ForEachCondition(query_.filter, [&](const Condition& condition) {
     if (!condition.word) return;
     const double count = std::min(CountDocumentsWith(condition), documents);
-    statistics.idf[*condition.word] = std::log(1 + (documents - count + 0.5) / (count + 0.5));
+    statistics.idf[*condition.word] = query_.scoring.InverseFrequency(documents, count);
   });
 }
 

@@ -29,6 +29,7 @@ class Evaluator {
 
   // Without this, all scores are 0.
   void PrepareScores();
+  const std::optional<WordStatistics>& statistics() const { return statistics_; }
   // Each once, in no order; for KNN, the k nearest. `reads_rows` tells that `visit` calls row().
   void ForEachMatch(bool reads_rows, Visit visit);
   // The documents that could not be indexed.
@@ -56,6 +57,7 @@ class Evaluator {
   }
   std::optional<double> Test(const Condition& condition,
                              const WordStatistics* statistics = nullptr);
+  double FinalScore(double sum);
   bool PassesFilter() { return row().error().empty() && Test(query_.filter).has_value(); }
 
   // The visible ones, also if they have an error.

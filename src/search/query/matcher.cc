@@ -1,18 +1,19 @@
 #include "query/matcher.h"
 
 #include <algorithm>
+#include <cmath>
 #include <cstdint>
+#include <map>
 #include <utility>
 
 #include "base/bytes.h"
+#include "schema/argument_reader.h"
+#include "schema/search_limits.h"
 
 namespace kindred::search {
 
 namespace {
 
-// BM25's usual k1 and b.
-constexpr double kSaturation = 1.2;
-constexpr double kLengthInfluence = 0.75;
 // Nested weights must not reach infinity, which a weight of 0 would turn into NaN.
 constexpr double kScoreMax = 1e100;
 
@@ -22,12 +23,111 @@ double CountVarints(std::string_view bytes) {
   return std::ranges::count_if(bytes, [](uint8_t byte) { return byte < 0x80; });
 }
 
+// REQUIRES: both are sorted, and not empty
+double SmallestGap(const std::vector<uint64_t>& a, const std::vector<uint64_t>& b) {
+  uint64_t gap = UINT64_MAX;
+  for (size_t i = 0, j = 0; i < a.size() && j < b.size(); ++(a[i] < b[j] ? i : j))
+    gap = std::min(gap, std::max(a[i], b[j]) - std::min(a[i], b[j]));
+  return gap;
+}
+
 }  // namespace
 
 std::optional<double> Matcher::Score(const Condition& condition) {
   deadline_.Spend();
   const std::optional<double> score = UnweightedScore(condition);
   return score ? std::optional(std::min(*score * condition.weight, kScoreMax)) : std::nullopt;
+}
+
+double Matcher::FinalScore(double sum) {
+  using enum Scorer;
+  const double score = index_.score * sum;
+  switch (query_.scoring.scorer) {
+    case kBm25Std:
+    case kBm25StdNorm:
+      break;
+    case kBm25StdTanh:
+      return std::tanh(score / query_.scoring.tanh_factor);
+    case kBm25:
+      return score / DistancePenalty();
+    case kTfIdf:
+      return score == 0 ? 0 : score / HighestFrequency() / DistancePenalty();
+    case kTfIdfDocNorm:
+      return score / std::max<double>(row_.words(), 1) / DistancePenalty();
+    case kDisMax:
+      return sum;
+    case kDocScore:
+      return index_.score;
+  }
+  return score;
+}
+
+bool Matcher::ForEachMatchedWord(const Condition& condition, VisitTerm visit) {
+  if (!Score(condition)) return false;
+  for (const Condition& child : condition.children) ForEachMatchedWord(child, visit);
+  if (!condition.word) return true;
+  for (const size_t field : condition.fields) {
+    for (const IndexRow::Term& term : TermsFor(condition, field)) {
+      if (AcceptsInTime(condition, term.text, deadline_)) visit(field, term);
+    }
+  }
+  return true;
+}
+
+double Matcher::HighestFrequency() {
+  std::map<std::string_view, double> frequencies;
+  double highest = 0;
+  for (size_t i = 0; i < index_.fields.size(); ++i) {
+    if (index_.fields[i].type != FieldType::kText) continue;
+    for (const IndexRow::Term& term : row_.TermsOf(i)) {
+      deadline_.SpendBytes(term.positions.size());
+      double& frequency = frequencies[term.text];
+      frequency += index_.fields[i].weight * CountVarints(term.positions);
+      highest = std::max(highest, frequency);
+    }
+  }
+  return highest;
+}
+
+// Where each field begins, if all are read as one text.
+std::vector<uint64_t> Matcher::FieldOffsets() {
+  std::vector<uint64_t> offsets(index_.fields.size());
+  uint64_t end = 0;
+  for (size_t i = 0; i < offsets.size(); ++i) {
+    offsets[i] = end;
+    for (const IndexRow::Term& term : row_.TermsOf(i)) {
+      deadline_.SpendBytes(term.positions.size());
+      for (ByteReader in(term.positions); in.remaining() > 0;)
+        end = std::max(end, offsets[i] + in.Varint() + 1);
+    }
+  }
+  return offsets;
+}
+
+// The Euclidean length of the gaps between the query's outermost operands, rounded down. As in
+// Redis, the filter of a KNN query is one operand.
+double Matcher::DistancePenalty() {
+  const Condition* root = &query_.filter;
+  while (root->children.size() == 1) root = root->children.data();
+  if (query_.has_knn || root->children.empty()) return 1;
+  const std::vector<uint64_t> offsets = FieldOffsets();
+  std::vector<uint64_t> previous;
+  double squares = 0, operands = 0;
+  for (const Condition& child : root->children) {
+    std::vector<uint64_t> positions;
+    const auto add = [&](size_t field, const IndexRow::Term& term) {
+      deadline_.Spend(term.positions.size());
+      for (ByteReader in(term.positions); in.remaining() > 0;)
+        positions.push_back(offsets[field] + in.Varint());
+      CheckLimit(positions.size(), kResultBytesMax / sizeof(uint64_t), "matches in a document");
+    };
+    if (ForEachMatchedWord(child, add)) ++operands;
+    if (positions.empty()) continue;
+    std::ranges::sort(positions);
+    if (!previous.empty()) squares += std::pow(SmallestGap(previous, positions), 2);
+    previous = std::move(positions);
+  }
+  return std::max(squares > 0 ? std::floor(std::sqrt(squares)) : operands - 1, 1.0);
 }
 
 std::optional<double> Matcher::UnweightedScore(const Condition& condition) {
@@ -76,9 +176,11 @@ std::optional<double> Matcher::ScoreAll(const Condition& condition) {
 }
 
 std::optional<double> Matcher::ScoreAny(const Condition& condition) {
+  const bool takes_best = query_.scoring.scorer == Scorer::kDisMax;
   std::optional<double> sum;
   for (const Condition& child : condition.children) {
-    if (const std::optional<double> score = Score(child)) sum = sum.value_or(0) + *score;
+    if (const std::optional<double> score = Score(child))
+      sum = takes_best ? std::max(sum.value_or(0), *score) : sum.value_or(0) + *score;
     if (sum && statistics_ == nullptr) break;
   }
   return sum;
@@ -110,10 +212,8 @@ std::optional<double> Matcher::ScoreTerms(const Condition& condition) {
     }
   }
   if (!matches) return std::nullopt;
-  const double length =
-      1 - kLengthInfluence + kLengthInfluence * row_.words() / statistics_->average_words;
-  return statistics_->idf[condition.word.value_or(0)] * frequency * (kSaturation + 1) /
-         (frequency + kSaturation * length);
+  return query_.scoring.OfWord(statistics_->idf[condition.word.value_or(0)], frequency,
+                               row_.words(), statistics_->average_words);
 }
 
 bool Matcher::HasProximity(const Condition& phrase) {

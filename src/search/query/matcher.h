@@ -1,4 +1,4 @@
-// Tests one document against a query's filter, and scores it with Okapi BM25. It defines what a
+// Tests one document against a query's filter, and scores it (query/scoring.h). It defines what a
 // query means: postings only spare it the work.
 //
 // A value on the stack of one thread, which all its arguments outlive.
@@ -6,6 +6,7 @@
 #define KINDRED_QUERY_MATCHER_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <span>
 #include <string_view>
@@ -42,8 +43,16 @@ class Matcher {
 
   // Nothing: the document does not match.
   std::optional<double> Score(const Condition& condition);
+  // The document's score, given that of the query's filter.
+  double FinalScore(double sum);
+  // The document's words and stems by which `condition` matches. False: it does not.
+  using VisitTerm = absl::FunctionRef<void(size_t field, const IndexRow::Term& term)>;
+  bool ForEachMatchedWord(const Condition& condition, VisitTerm visit);
 
  private:
+  double HighestFrequency();
+  std::vector<uint64_t> FieldOffsets();
+  double DistancePenalty();
   std::optional<double> UnweightedScore(const Condition& condition);
   std::optional<double> ScoreAll(const Condition& condition);
   std::optional<double> ScoreAny(const Condition& condition);

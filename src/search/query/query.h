@@ -12,6 +12,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "geo/geo_point.h"
+#include "query/scoring.h"
 
 namespace kindred::search {
 
@@ -70,6 +71,7 @@ struct Query {
   std::vector<VectorClause> vectors;
   bool has_knn = false;  // it is the last clause
   size_t words = 0;
+  Scoring scoring;
 };
 
 // Visits `condition` and all within it.

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "query/query_parser.h"
-#include "results/query_arguments.h"
+#include "results/all_values.h"
 #include "text/words.h"
 #include "tree/tree_stop.h"
 
@@ -59,24 +59,34 @@ struct ReduceClause {
 
 class AggregatePlanner {
  public:
-  AggregatePlanner(const IndexDefinition& index, ArgumentReader in)
-      : index_(index), in_(in), common_(in_) {}
+  AggregatePlanner(const IndexDefinition& index, ArgumentReader in, QueryArguments& common,
+                   Round round)
+      : index_(index), in_(in), common_(common), round_(round) {}
+
+  AggregatePlan PlanHybrid(std::span<const std::string_view> scores) {
+    combined_column_ = scores.size();
+    const std::vector<Clause> clauses = ParseClauses();
+    plan_.query.filter.kind = Condition::Kind::kAnd;
+    plan_.width += scores.size();
+    if (!has_load_) Name("__key", AddSource({}));
+    if (!has_load_ && scores.back().empty()) Name("__score", combined_column_);
+    for (size_t i = 0; i < scores.size(); ++i) {
+      if (!scores[i].empty()) Name(std::string(scores[i]), 1 + i);
+    }
+    for (const Clause& clause : clauses) clause();
+    if (PreviousOrdering() == nullptr) Limit({.count = kDefaultSortedRows});
+    FinishStages();
+    return std::move(plan_);
+  }
 
   AggregatePlan Plan() {
-    // Names are resolved later, as they depend on the query, whose options may come last.
-    std::vector<Clause> clauses;
-    while (!in_.done()) {
-      if (Clause clause = ParseClause()) clauses.push_back(std::move(clause));
-      CheckLimit(clauses.size(), kColumnsMax, "clauses");
-    }
+    const std::vector<Clause> clauses = ParseClauses();
     plan_.query = ParseQuery(index_, common_.text, common_.options);
-    plan_.timeout_ms = common_.timeout_ms;
-    plan_.stages.emplace_back();
     for (const VectorClause& clause : plan_.query.vectors) {
       if (!clause.distance_name.empty()) Use(clause.distance_name);
     }
     if (adds_scores_) {
-      common_.CheckScorer();
+      plan_.query.scoring = common_.scoring();
       Name("__score", AddSource({ColumnSource::Kind::kScore}));
     }
     for (const Clause& clause : clauses) clause();
@@ -88,9 +98,24 @@ class AggregatePlanner {
   using Clause = std::function<void()>;
   using Arguments = std::span<const std::string_view>;
 
+  bool is_hybrid() const { return combined_column_ != 0; }
+
+  // Names are resolved later, as they depend on the query, whose options may come last.
+  std::vector<Clause> ParseClauses() {
+    std::vector<Clause> clauses;
+    while (!in_.done()) {
+      if (Clause clause = ParseClause()) clauses.push_back(std::move(clause));
+      CheckLimit(clauses.size(), kColumnsMax, "clauses");
+    }
+    plan_.timeout_ms = common_.timeout_ms;
+    plan_.stages.emplace_back();
+    return clauses;
+  }
+
   // Empty: it was an option.
   Clause ParseClause() {
     if (in_.Skip("LOAD")) {
+      has_load_ = true;
       if (in_.Skip("*")) return [this] { LoadAll(); };
       return [this, list = in_.List("LOAD")] { Load(list); };
     }
@@ -117,12 +142,27 @@ class AggregatePlanner {
       ParseLimit(in_, limit);
       return [this, limit] { Limit(limit); };
     }
+    is_hybrid() ? ParseHybridOption() : ParseOption();
+    return {};
+  }
+
+  void ParseOption() {
     if (in_.Skip("ADDSCORES")) {
       adds_scores_ = true;
+    } else if (in_.Skip("WITHCURSOR")) {
+      if (round_.is_legacy()) Fail("ERR WITHCURSOR is not supported until all nodes are upgraded");
+      plan_.cursor = Cursor::Parse(in_);
     } else {
       common_.ParseOption(in_);
     }
-    return {};
+  }
+
+  void ParseHybridOption() {
+    if (in_.Skip("NOSORT")) return;
+    in_.RefuseUnsupported({"WITHCURSOR", "EXPLAINSCORE", "FORMAT", "DIALECT"});
+    if (!IsKeyword(in_.rest()[0], "PARAMS") && !IsKeyword(in_.rest()[0], "TIMEOUT"))
+      in_.ExpectEnd();
+    common_.ParseOption(in_);
   }
 
   size_t NewColumn() {
@@ -153,8 +193,13 @@ class AggregatePlanner {
     const auto known = std::ranges::find(plan_.output, name, &AggregatePlan::NamedColumn::name);
     if (known != plan_.output.end()) return known->column;
     if (!is_grouped_) {
-      if (const auto source = ColumnSource::Find(index_, plan_.query, name))
+      if (is_hybrid() && name == "__score") return combined_column_;
+      if (is_hybrid() && name == "__key") return AddSource({});
+      if (auto source = ColumnSource::Find(index_, plan_.query, name)) {
+        if (source->is_field() && plan_.whole_column && !round_.is_legacy())
+          source->kind = ColumnSource::Kind::kField;
         return Name(name, AddSource(*source));
+      }
       if (plan_.whole_column) return Name(name, AddLoaded(name));
     }
     FailAbout("Property `{}` not loaded nor in schema", name);
@@ -182,6 +227,10 @@ class AggregatePlanner {
     CheckCanLoad();
     for (const Projection& item : ParseProjections(list)) {
       if (item.name == "__score" && adds_scores_) continue;
+      if (item.identifier == "__score" && is_hybrid()) {
+        Name(item.name, combined_column_);
+        continue;
+      }
       std::optional<ColumnSource> source =
           item.identifier == "__key" ? ColumnSource{kKey}
                                      : ColumnSource::Find(index_, plan_.query, item.identifier);
@@ -248,11 +297,33 @@ class AggregatePlanner {
     return previous.grouping ? nullptr : &previous.ordering;
   }
 
-  // As in Redis, a SORTBY and a LIMIT are one step, in either order.
-  void Sort(Arguments keys, size_t max) {
+  bool IsAppliedInLastStage(std::string_view property) const {
+    const auto known =
+        std::ranges::find(plan_.output, PropertyName(property), &AggregatePlan::NamedColumn::name);
+    return known != plan_.output.end() &&
+           std::ranges::any_of(plan_.stages.back().steps, [&](const Stage::Step& step) {
+             return step.output == known->column;
+           });
+  }
+
+  // As in Redis, a SORTBY and a LIMIT are one step, in either order, at the place of the first.
+  bool JoinsLimit(Arguments keys) {
     const Ordering* const limit = PreviousOrdering();
-    if (limit != nullptr && limit->keys.empty() && plan_.stages.back().steps.empty())
+    if (limit == nullptr || !limit->keys.empty()) return false;
+    if (round_.is_legacy()) return plan_.stages.back().steps.empty();
+    return std::ranges::none_of(keys,
+                                [this](std::string_view key) { return IsAppliedInLastStage(key); });
+  }
+
+  void Sort(Arguments keys, size_t max) {
+    if (keys.empty() && max == 0 && !round_.is_legacy()) return;
+    CheckLimit(keys.size() / 2, kStageKeysMax, "properties in SORTBY");
+    const size_t counted_stage = plan_.counted_stage;
+    Stage later;
+    if (JoinsLimit(keys)) {
+      later = std::move(plan_.stages.back());
       plan_.stages.pop_back();
+    }
     Ordering& ordering = plan_.stages.back().ordering;
     for (ArgumentReader in(keys); !in.done();) {
       ordering.keys.push_back(ParseSortKey(in));
@@ -260,6 +331,8 @@ class AggregatePlanner {
     }
     ordering.count = max > 0 ? max : ordering.count.value_or(kDefaultSortedRows);
     EndStage();
+    plan_.stages.back() = std::move(later);
+    plan_.counted_stage = std::max(plan_.counted_stage, counted_stage);
   }
 
   void Limit(const Ordering& limit) {
@@ -269,10 +342,27 @@ class AggregatePlanner {
     ordering.count = limit.count;
   }
 
+  // The steps have computed with one value of each path, but the reply shows all.
+  void ShowAllValues() {
+    plan_.returns_all_values = true;
+    for (AggregatePlan::NamedColumn& shown : plan_.output) {
+      const auto source = std::ranges::find(plan_.sources, shown.column, &ColumnSource::column);
+      const auto loaded =
+          std::ranges::find(plan_.loaded, shown.column, &AggregatePlan::NamedColumn::column);
+      const bool is_field = source != plan_.sources.end() && source->is_field();
+      if (!is_field && loaded == plan_.loaded.end()) continue;
+      shown.column = NewColumn();
+      plan_.loaded_arrays.push_back(
+          {is_field ? index_.fields[source->number].identifier : loaded->name, shown.column});
+    }
+  }
+
   void FinishStages() {
+    if (!is_grouped_ && ReturnsAllValues(index_, common_.options.dialect)) ShowAllValues();
     if (plan_.stages.size() > 1 && plan_.stages.back().steps.empty()) plan_.stages.pop_back();
     if (plan_.stages[0].grouping && !loads_first_) plan_.loaded.clear();
-    if (!plan_.query.has_knn && !loads_first_) return;
+    const bool needs_best_score = plan_.query.scoring.scorer == Scorer::kBm25StdNorm;
+    if (!plan_.query.has_knn && !loads_first_ && !needs_best_score && !is_hybrid()) return;
     // The nodes then only gather the rows.
     Stage gathering;
     if (plan_.query.has_knn) {
@@ -286,17 +376,26 @@ class AggregatePlanner {
 
   const IndexDefinition& index_;
   ArgumentReader in_;
-  QueryArguments common_;
+  QueryArguments& common_;
+  const Round round_;
   AggregatePlan plan_;
   size_t terms_ = 0;
-  bool adds_scores_ = false, is_grouped_ = false;
+  size_t combined_column_ = 0;  // of FT.HYBRID's score
+  bool adds_scores_ = false, has_load_ = false, is_grouped_ = false;
   bool loads_first_ = false;  // the first stage uses what only the documents have
 };
 
 }  // namespace
 
-AggregatePlan AggregatePlan::Parse(const IndexDefinition& index, ArgumentReader in) {
-  return AggregatePlanner(index, in).Plan();
+AggregatePlan AggregatePlan::Parse(const IndexDefinition& index, ArgumentReader in, Round round) {
+  QueryArguments common(in);
+  return AggregatePlanner(index, in, common, round).Plan();
+}
+
+AggregatePlan AggregatePlan::ParseHybrid(const IndexDefinition& index, ArgumentReader in,
+                                         std::span<const std::string_view> scores,
+                                         QueryArguments& common) {
+  return AggregatePlanner(index, in, common, {}).PlanHybrid(scores);
 }
 
 }  // namespace kindred::search

@@ -1,19 +1,13 @@
-// FT.AGGREGATE. A node's answer is that of the first stage's collector.
-#include <algorithm>
+// FT.AGGREGATE. A node's answer is that of the first stage's collector, or of a Ranking if the
+// coordinator goes on to change the rows of that stage.
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <optional>
-#include <span>
-#include <string>
-#include <string_view>
 #include <utility>
-#include <vector>
 
 #include "base/bytes.h"
-#include "json/json_text.h"
-#include "results/aggregate_plan.h"
-#include "results/document_check.h"
+#include "results/aggregate_rows.h"
+#include "results/ranking.h"
 #include "results/result_writer.h"
 #include "results/search.h"
 #include "results/search_kinds.h"
@@ -22,38 +16,26 @@ namespace kindred::search {
 
 namespace {
 
-Cell AllFieldsOf(const Document& document) {
-  if (document.type == DocumentType::kJson)
-    return Cell::List({Cell::Text("$"), Cell::Text(JsonText(JsonValue(document.json)))});
-  Row items;
-  for (const Document::HashField& field : document.fields) {
-    items.push_back(Cell::Text(field.name));
-    items.push_back(Cell::Text(field.value));
-  }
-  return Cell::List(std::move(items));
-}
-
-Cell LoadCell(const Document& document, const std::string& identifier, FieldReader& reader) {
-  if (document.type == DocumentType::kJson && identifier.starts_with('$')) {
-    const std::vector<JsonValue> values = reader.Select(document, identifier);
-    if (!values.empty() && values[0].is_number())
-      return Cell::StoredNumber(FieldReader::TextOf(values[0]));
-  }
-  return Cell::Text(reader.Text(document, identifier));
-}
-
 class Aggregation final : public Search {
  public:
-  Aggregation(Catalog::Definition index, ArgumentReader in)
-      : index_(std::move(index)),
-        plan_(AggregatePlan::Parse(*index_, in)),
-        collector_(plan_.stages[0].NewCollector(plan_.width)) {}
+  Aggregation(Catalog::Definition index, ArgumentReader in, Round round)
+      : index_(std::move(index)), plan_(AggregatePlan::Parse(*index_, in, round)) {
+    const Stage& first = plan_.stages[0];
+    if (plan_.loads() || plan_.query.scoring.scorer == Scorer::kBm25StdNorm) {
+      ranking_ = std::make_unique<Ranking>(
+          *index_, Selection{plan_.query, plan_.sources, plan_.width, first, {}, plan_.loads()},
+          round);
+    } else {
+      collector_ = first.NewCollector(plan_.width);
+    }
+  }
 
   uint64_t timeout_ms() const override { return plan_.timeout_ms; }
-  bool needs_documents() const override { return plan_.whole_column || !plan_.loaded.empty(); }
+  bool opens_cursor() const override { return plan_.cursor.has_value(); }
 
  private:
   void WriteAnswer(const IndexView& view, ByteWriter& out) const override {
+    if (ranking_ != nullptr) return ranking_->WriteAnswer(view, out);
     const std::unique_ptr<Collector> collector = plan_.stages[0].NewCollector(plan_.width);
     ForEachMatchingRow(
         *index_, plan_.query, view, plan_.sources, plan_.width,
@@ -61,84 +43,34 @@ class Aggregation final : public Search {
     collector->Write(out);
   }
 
-  void ReadAnswer(ByteReader& in) override { collector_->Merge(in); }
-
-  std::vector<std::string> FinishMerge() override {
-    rows_ = collector_->Take();
-    std::vector<std::string> keys;
-    for (size_t i = 0; i < rows_.size() && needs_documents(); ++i) keys.push_back(rows_[i][0].text);
-    return keys;
+  void ReadAnswer(ByteReader& in) override {
+    ranking_ != nullptr ? ranking_->ReadAnswer(in) : collector_->Merge(in);
   }
 
-  // Returns how many rows it has dropped, as their documents no longer match.
-  size_t Load(std::span<const std::optional<Document>> documents, Deadline& deadline) {
-    DocumentCheck check(*index_, plan_.query, deadline);
-    FieldReader reader;
-    size_t bytes = 0;
-    const auto counted = [&](Cell cell) {
-      bytes += cell.Bytes();
-      CheckLimit(bytes, kResultBytesMax, "bytes of results");
-      return cell;
-    };
-    for (size_t i = 0; i < rows_.size(); ++i) {
-      const std::optional<Document>& document = documents[i];
-      Row& row = rows_[i];
-      if (!document || !check.StillMatches(row[0].text, document)) {
-        row.clear();
-        continue;
-      }
-      for (const auto& loaded : plan_.loaded)
-        row[loaded.column] = counted(LoadCell(*document, loaded.name, reader));
-      if (plan_.whole_column) row[*plan_.whole_column] = counted(AllFieldsOf(*document));
-    }
-    return std::erase_if(rows_, [](const Row& row) { return row.empty(); });
+  void Review(Demand& demand) override {
+    if (ranking_ != nullptr) ranking_->Review(documents(), demand);
   }
 
-  void RunStage(const Stage& stage, Deadline& deadline) {
-    collector_ = stage.NewCollector(plan_.width);
-    for (size_t rank = 0; rank < rows_.size(); ++rank) {
-      Row row = std::move(rows_[rank]);
-      row[0] = Cell::Number(rank);
-      stage.Feed(row, *collector_, deadline);
-    }
-    rows_ = collector_->Take();
+  AggregateRows TakeRows() {
+    if (ranking_ != nullptr)
+      return {*index_, plan_, ranking_->TakePage(), ranking_->total(), documents()};
+    return {*index_, plan_, collector_->Take(), collector_->total(), documents()};
   }
 
-  void WriteProperties(const Row& row, ReplyWriter& reply) const {
-    std::vector<std::pair<std::string_view, const Cell*>> properties;
-    for (const auto& [name, column, shows_null] : plan_.output) {
-      if (shows_null || !row[column].is_null()) properties.emplace_back(name, &row[column]);
+  void WriteReply(Context& context, ReplyWriter& reply) override {
+    const AggregateRows rows = TakeRows();
+    if (plan_.cursor) {
+      Cursor cursor = *plan_.cursor;
+      cursor.total = rows.total();
+      cursor.rows = rows.Encode();
+      WriteCursorBatch(cursor.TakeBatch(context.cursor_id), reply);
+      if (!cursor.is_done() && !reply.is_dropped()) context.cursor = std::move(cursor);
+      return;
     }
-    if (plan_.whole_column) {
-      const Row& items = row[*plan_.whole_column].items;
-      for (size_t i = 0; i < items.size(); i += 2) {
-        if (std::ranges::count(plan_.output, items[i].text, &AggregatePlan::NamedColumn::name) == 0)
-          properties.emplace_back(items[i].text, &items[i + 1]);
-      }
-    }
-    reply.Map(properties.size());
-    for (const auto& [name, cell] : properties) {
-      reply.Bulk(name);
-      cell->Reply(reply);
-    }
-  }
-
-  void WriteReply(std::span<const std::optional<Document>> documents, ReplyWriter& reply) override {
-    Deadline deadline;
-    uint64_t total = collector_->total();
-    if (needs_documents()) total -= Load(documents, deadline);
-    for (size_t i = 1; i < plan_.stages.size(); ++i) {
-      RunStage(plan_.stages[i], deadline);
-      if (i == plan_.counted_stage) total = collector_->total();
-    }
-    size_t name_bytes = 0;
-    for (const auto& property : plan_.output) name_bytes += property.name.size();
-    CheckLimit(name_bytes * rows_.size(), kResultBytesMax, "bytes of results");
-
-    ResultWriter out(reply, total, rows_.size(), 1);
-    for (const Row& row : rows_) {
+    ResultWriter out(reply, rows.total(), rows.size(), 1);
+    for (size_t i = 0; i < rows.size(); ++i) {
       out.BeginResult();
-      WriteProperties(row, out.Part("extra_attributes"));
+      rows.Write(i, out.Part("extra_attributes"));
       out.EndResult();
     }
     out.Finish();
@@ -146,16 +78,16 @@ class Aggregation final : public Search {
 
   const Catalog::Definition index_;
   const AggregatePlan plan_;
-
-  // Of the coordinator.
+  // One of them is null.
+  std::unique_ptr<Ranking> ranking_;
   std::unique_ptr<Collector> collector_;
-  std::vector<Row> rows_;
 };
 
 }  // namespace
 
-std::unique_ptr<Search> ParseAggregation(Catalog::Definition index, ArgumentReader in) {
-  return std::make_unique<Aggregation>(std::move(index), in);
+std::unique_ptr<Search> ParseAggregation(Catalog::Definition index, ArgumentReader in,
+                                         Round round) {
+  return std::make_unique<Aggregation>(std::move(index), in, round);
 }
 
 }  // namespace kindred::search

@@ -14,13 +14,17 @@ Cell ReadCell(const IndexDefinition& index, const ColumnSource& source, Evaluato
   if (source.kind == kKey) return Cell::Text(match.key());
   if (source.kind == kScore) return Cell::Number(match.Score());
   if (source.kind == kDistance) return Cell::Number(match.DistanceTo(source.number));
-  const std::optional<std::string_view> value = match.ValueOf(source.number);
-  if (!value) return {};
-  if (index.fields[source.number].type == FieldType::kNumeric) return Cell::StoredNumber(*value);
-  return source.kind == kFoldedField ? Cell::Text(FoldCase(*value)) : Cell::Text(value);
+  return source.CellOf(index, match.ValueOf(source.number));
 }
 
 }  // namespace
+
+Cell ColumnSource::CellOf(const IndexDefinition& index,
+                          std::optional<std::string_view> value) const {
+  if (!value) return {};
+  if (index.fields[number].type == FieldType::kNumeric) return Cell::StoredNumber(*value);
+  return kind == Kind::kFoldedField ? Cell::Text(FoldCase(*value)) : Cell::Text(value);
+}
 
 std::optional<ColumnSource> ColumnSource::Find(const IndexDefinition& index, const Query& query,
                                                std::string_view name) {
@@ -33,9 +37,11 @@ std::optional<ColumnSource> ColumnSource::Find(const IndexDefinition& index, con
       field.is_sortable && !field.is_unnormalized ? Kind::kFoldedField : Kind::kField, *number};
 }
 
-void ForEachMatchingRow(const IndexDefinition& index, const Query& query, const IndexView& view,
-                        std::span<const ColumnSource> sources, size_t width,
-                        absl::FunctionRef<void(Row&, Deadline&)> visit) {
+std::optional<WordStatistics> ForEachMatchingRow(const IndexDefinition& index, const Query& query,
+                                                 const IndexView& view,
+                                                 std::span<const ColumnSource> sources,
+                                                 size_t width,
+                                                 absl::FunctionRef<void(Row&, Deadline&)> visit) {
   using enum ColumnSource::Kind;
   const auto has = [&](ColumnSource::Kind kind) {
     return std::ranges::count(sources, kind, &ColumnSource::kind) > 0;
@@ -52,6 +58,7 @@ void ForEachMatchingRow(const IndexDefinition& index, const Query& query, const 
     }
     visit(row, evaluator.deadline());
   });
+  return evaluator.statistics();
 }
 
 }  // namespace kindred::search

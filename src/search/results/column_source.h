@@ -21,15 +21,21 @@ struct ColumnSource {
   static std::optional<ColumnSource> Find(const IndexDefinition& index, const Query& query,
                                           std::string_view name);
 
+  bool is_field() const { return kind == Kind::kField || kind == Kind::kFoldedField; }
+  // For a field's value as the index has it.
+  Cell CellOf(const IndexDefinition& index, std::optional<std::string_view> value) const;
+
   Kind kind = Kind::kKey;
   size_t number = 0;  // of the clause, or the field
   size_t column = 0;
 };
 
-// Makes a row of `width` cells for each match on this node.
-void ForEachMatchingRow(const IndexDefinition& index, const Query& query, const IndexView& view,
-                        std::span<const ColumnSource> sources, size_t width,
-                        absl::FunctionRef<void(Row&, Deadline&)> visit);
+// Makes a row of `width` cells for each match on this node. Returns what the scores come from.
+std::optional<WordStatistics> ForEachMatchingRow(const IndexDefinition& index, const Query& query,
+                                                 const IndexView& view,
+                                                 std::span<const ColumnSource> sources,
+                                                 size_t width,
+                                                 absl::FunctionRef<void(Row&, Deadline&)> visit);
 
 }  // namespace kindred::search
 

@@ -1,4 +1,4 @@
-// FT.SEARCH. A node's answer is that of TopRows, whose first column is the key.
+// FT.SEARCH. A node's answer is that of a Ranking.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -17,9 +17,11 @@
 #include "query/condition_builder.h"
 #include "query/query_parser.h"
 #include "resp/double_text.h"
-#include "results/column_source.h"
+#include "results/all_values.h"
 #include "results/document_check.h"
+#include "results/highlighter.h"
 #include "results/query_arguments.h"
+#include "results/ranking.h"
 #include "results/result_writer.h"
 #include "results/search.h"
 #include "results/search_kinds.h"
@@ -38,30 +40,34 @@ bool IsSimplePath(const std::string& path) {
 
 class DocumentSearch final : public Search {
  public:
-  DocumentSearch(Catalog::Definition index, ArgumentReader in) : index_(std::move(index)) {
+  DocumentSearch(Catalog::Definition index, ArgumentReader in, Round round)
+      : index_(std::move(index)) {
     QueryArguments common(in);
     while (!in.done()) {
       if (!ParseOption(in)) common.ParseOption(in);
     }
     timeout_ms_ = common.timeout_ms;
-    query_ = ParseQuery(*index_, common.text, common.options);
-    if (!filters_.empty()) {
-      if (query_.filter.kind != Condition::Kind::kAnd)
-        query_.filter = Wrap(Condition::Kind::kAnd, std::move(query_.filter));
-      query_.filter.children.insert(query_.filter.children.end(), filters_.begin(), filters_.end());
-    }
-    PlanColumns();
-    if (score_column_ != 0) common.CheckScorer();
-    merged_ = std::make_unique<TopRows>(gathering_, sources_.size());
+    returns_all_values_ = ReturnsAllValues(*index_, common.options.dialect);
+    if (highlighter_ && index_->type == DocumentType::kJson &&
+        (returned_.empty() || returns_all_values_))
+      Fail("ERR HIGHLIGHT on JSON needs RETURN, and DIALECT 1 or 2");
+    Selection selection = {ParseQuery(*index_, common.text, common.options)};
+    Condition& filter = selection.query.filter;
+    if (!filters_.empty() && filter.kind != Condition::Kind::kAnd)
+      filter = Wrap(Condition::Kind::kAnd, std::move(filter));
+    filter.children.insert(filter.children.end(), filters_.begin(), filters_.end());
+    PlanColumns(selection);
+    if (score_column_ != 0) selection.query.scoring = common.scoring();
+    PlanPage(selection);
+    ranking_ = std::make_unique<Ranking>(*index_, std::move(selection), round);
   }
 
   uint64_t timeout_ms() const override { return timeout_ms_; }
 
-  bool needs_documents() const override {
-    const auto is_distance = [&](const Projection& item) {
-      return query_.FindDistance(item.identifier).has_value();
-    };
-    return has_content_ && (returned_.empty() || !std::ranges::all_of(returned_, is_distance));
+  std::vector<std::string> TakeKeys() override {
+    std::vector<std::string> keys;
+    for (Row& row : ranking_->TakePage()) keys.push_back(std::move(row[0].text));
+    return keys;
   }
 
   bool is_light() const override {
@@ -69,10 +75,10 @@ class DocumentSearch final : public Search {
     const bool has_simple_paths =
         std::ranges::all_of(returned_, IsSimplePath, &Projection::identifier) &&
         std::ranges::all_of(index_->fields, IsSimplePath, &Field::identifier);
-    ForEachCondition(query_.filter, [&](const Condition& condition) {
+    ForEachCondition(query().filter, [&](const Condition& condition) {
       parts += condition.kind == Condition::Kind::kPattern ? condition.terms[1].size() : 1;
     });
-    return has_simple_paths && parts <= kLightPartsMax;
+    return has_simple_paths && !highlighter_ && parts <= kLightPartsMax;
   }
 
  private:
@@ -95,6 +101,8 @@ class DocumentSearch final : public Search {
           returned_.push_back(std::move(item));
       }
       if (returned_.empty()) has_content_ = false;
+    } else if (in.Skip("HIGHLIGHT")) {
+      highlighter_.emplace(*index_, in);
     } else if (in.Skip("NOCONTENT")) {
       has_content_ = false;
     } else if (in.Skip("WITHSCORES")) {
@@ -134,33 +142,42 @@ class DocumentSearch final : public Search {
     return {*number, text.starts_with('(')};
   }
 
-  size_t AddColumn(ColumnSource source) {
-    source.column = sources_.size();
-    sources_.push_back(source);
-    return source.column;
-  }
-
+  const Query& query() const { return ranking_->query(); }
   static size_t DistanceColumn(size_t clause) { return 1 + clause; }
 
-  void PlanColumns() {
+  void PlanColumns(Selection& selection) {
     using enum ColumnSource::Kind;
-    AddColumn({kKey});
-    for (size_t i = 0; i < query_.vectors.size(); ++i) AddColumn({kDistance, i});
+    for (size_t i = 0; i < selection.query.vectors.size(); ++i) selection.AddColumn({kDistance, i});
     const bool only_counts = page_.count == 0;
-    const bool sorts_by_score = !sort_by_ && query_.words > 0;
-    if ((has_scores_ || sorts_by_score) && !only_counts) score_column_ = AddColumn({kScore});
+    const bool sorts_by_score = !sort_by_ && selection.query.words > 0;
+    if ((has_scores_ || sorts_by_score) && !only_counts)
+      score_column_ = selection.AddColumn({kScore});
     if (sorts_by_score) page_.keys.push_back({score_column_, true});
-    if (sort_by_) {
-      const std::optional<ColumnSource> source = ColumnSource::Find(*index_, query_, *sort_by_);
-      if (!source && index_->FindField(*sort_by_))
-        Fail("ERR SORTBY needs the name of a distance, not a vector field");
-      if (!source) FailAbout("Property `{}` not loaded nor in schema", *sort_by_);
-      if (!only_counts) page_.keys.push_back({AddColumn(*source), is_descending_});
+    if (!sort_by_) return;
+    const std::optional<ColumnSource> source =
+        ColumnSource::Find(*index_, selection.query, *sort_by_);
+    if (!source && index_->FindField(*sort_by_))
+      Fail("ERR SORTBY needs the name of a distance, not a vector field");
+    if (!source) FailAbout("Property `{}` not loaded nor in schema", *sort_by_);
+    if (!only_counts) page_.keys.push_back({selection.AddColumn(*source), is_descending_});
+  }
+
+  void PlanPage(Selection& selection) {
+    const Query& asked = selection.query;
+    const auto is_distance = [&](const Projection& item) {
+      return asked.FindDistance(item.identifier).has_value();
+    };
+    selection.fetches =
+        has_content_ && (returned_.empty() || !std::ranges::all_of(returned_, is_distance));
+    if (asked.has_knn) {
+      page_.keys.push_back({DistanceColumn(asked.vectors.size() - 1)});
+      selection.stage.ordering = {{page_.keys.back()}, 0, asked.vectors.back().k};
+      selection.page = page_;
+    } else if (sort_by_ && asked.scoring.scorer == Scorer::kBm25StdNorm) {
+      selection.page = page_;  // Any match may have the best score.
+    } else {
+      selection.stage.ordering = page_;
     }
-    gathering_ = page_;
-    if (!query_.has_knn) return;
-    page_.keys.push_back({DistanceColumn(query_.vectors.size() - 1)});
-    gathering_ = {{page_.keys.back()}, 0, query_.vectors.back().k};
   }
 
   void WriteAnswer(const IndexView& view, ByteWriter& out) const override {
@@ -170,29 +187,37 @@ class DocumentSearch final : public Search {
         return keys.contains(key) && view.accepts(key);
       };
     if (in_keys_) narrowed.accepts_slot = nullptr;
-    TopRows best(gathering_, sources_.size());
-    ForEachMatchingRow(*index_, query_, narrowed, sources_, sources_.size(),
-                       [&](const Row& row, Deadline& deadline) { best.Add(row, deadline); });
-    best.Write(out);
+    ranking_->WriteAnswer(narrowed, out);
   }
 
-  void ReadAnswer(ByteReader& in) override { merged_->Merge(in); }
+  void ReadAnswer(ByteReader& in) override { ranking_->ReadAnswer(in); }
+  void Review(Demand& demand) override { ranking_->Review(documents(), demand); }
 
-  std::vector<std::string> FinishMerge() override {
-    rows_ = merged_->Take();
-    if (query_.has_knn) {
-      Deadline deadline;
-      merged_ = std::make_unique<TopRows>(page_, sources_.size());
-      for (const Row& row : rows_) merged_->Add(row, deadline);
-      rows_ = merged_->Take();
-    }
-    std::vector<std::string> keys;
-    keys.reserve(rows_.size());
-    for (const Row& row : rows_) keys.push_back(row[0].text);
-    return keys;
+  Highlighter::Terms MatchedWords(const std::string& key, const std::optional<Document>& document,
+                                  Deadline& deadline) const {
+    Highlighter::Terms matched;
+    if (!highlighter_) return matched;
+    DocumentCheck check(*index_, query(), {}, deadline);
+    if (check.StillMatches(key, document))
+      check.ForEachMatchedWord(
+          [&](size_t, const IndexRow::Term& term) { matched.emplace(term.text); });
+    return matched;
   }
 
-  Content ContentOf(const Row& row, const Document& document, FieldReader& reader) const {
+  std::optional<std::string> TextOf(const Document& document, std::string_view identifier,
+                                    const Highlighter::Terms& matched, FieldReader& reader) const {
+    if (returns_all_values_) return AllValuesText(*index_, document, identifier, reader);
+    std::optional<std::string> text = reader.Text(document, identifier);
+    if (!text || !highlighter_) return text;
+    const Field* const field = highlighter_->Find(identifier);
+    if (field == nullptr) return text;
+    if (document.type == DocumentType::kJson && !reader.Select(document, identifier)[0].is_string())
+      FailUnsupported("HIGHLIGHT of a JSON array");
+    return highlighter_->Mark(*field, *text, matched);
+  }
+
+  Content ContentOf(const Row& row, const Document& document, const Highlighter::Terms& matched,
+                    FieldReader& reader) const {
     Content content;
     const auto add = [&](std::string_view name, std::string_view value) {
       ReplyWriter out(&content.bytes, 2);
@@ -202,26 +227,33 @@ class DocumentSearch final : public Search {
       CheckLimit(content.bytes.size(), kResultBytesMax, "bytes of results");
     };
     const auto add_property = [&](std::string_view identifier, std::string_view name) {
-      if (const std::optional<size_t> clause = query_.FindDistance(identifier)) {
+      if (const std::optional<size_t> clause = query().FindDistance(identifier)) {
         const Cell& distance = row[DistanceColumn(*clause)];
         if (!distance.is_null()) add(name, distance.ToText());
         return;
       }
       if (const std::optional<size_t> field = index_->FindField(identifier))
         identifier = index_->fields[*field].identifier;
-      if (const std::optional<std::string> text = reader.Text(document, identifier))
+      if (const std::optional<std::string> text = TextOf(document, identifier, matched, reader))
         add(name, *text);
     };
     for (const Projection& item : returned_) add_property(item.identifier, item.name);
     if (!returned_.empty()) return content;
 
-    for (const VectorClause& clause : query_.vectors) {
+    for (const VectorClause& clause : query().vectors) {
       if (!clause.distance_name.empty()) add_property(clause.distance_name, clause.distance_name);
     }
-    for (const Document::HashField& field : document.fields) add(field.name, field.value);
+    for (const Document::HashField& field : document.fields) {
+      if (highlighter_ && highlighter_->Find(field.name) != nullptr) {
+        add(field.name, TextOf(document, field.name, matched, reader).value_or(""));
+      } else {
+        add(field.name, field.value);
+      }
+    }
     if (document.type == DocumentType::kJson) {
       if (sort_by_ && index_->FindField(*sort_by_)) add_property(*sort_by_, *sort_by_);
-      add("$", JsonText(JsonValue(document.json)));
+      const std::string whole = JsonText(JsonValue(document.json));
+      returns_all_values_ ? add("$", "[" + whole + "]") : add("$", whole);
     }
     return content;
   }
@@ -234,24 +266,27 @@ class DocumentSearch final : public Search {
                                                : "$" + key.text);
   }
 
-  void WriteReply(std::span<const std::optional<Document>> documents, ReplyWriter& reply) override {
+  void WriteReply(Context&, ReplyWriter& reply) override {
     Deadline deadline;
-    DocumentCheck check(*index_, query_, deadline);
     FieldReader reader;
-    const bool has_documents = needs_documents();
+    const std::vector<Row> rows = ranking_->TakePage();
     const std::optional<Document> unfetched = Document();
     std::vector<std::pair<const Row*, Content>> results;
-    for (size_t i = 0, bytes = 0; i < rows_.size(); ++i) {
-      const std::optional<Document>& document = has_documents ? documents[i] : unfetched;
-      if (!document || (has_documents && !check.StillMatches(rows_[i][0].text, document))) continue;
+    size_t bytes = 0;
+    for (const Row& row : rows) {
+      const std::string& key = row[0].text;
+      const std::optional<Document>& document =
+          documents().empty() ? unfetched : documents().at(key);
       deadline.Spend(returned_.size());
-      results.emplace_back(&rows_[i],
-                           has_content_ ? ContentOf(rows_[i], *document, reader) : Content());
+      results.emplace_back(
+          &row, has_content_ && document
+                    ? ContentOf(row, *document, MatchedWords(key, document, deadline), reader)
+                    : Content());
       bytes += results.back().second.bytes.size();
       CheckLimit(bytes, kResultBytesMax, "bytes of results");
     }
 
-    ResultWriter out(reply, merged_->total() - (rows_.size() - results.size()), results.size(),
+    ResultWriter out(reply, ranking_->total(), results.size(),
                      1 + has_scores_ + has_sort_keys_ + has_content_);
     for (const auto& [row, content] : results) {
       out.BeginResult();
@@ -267,27 +302,25 @@ class DocumentSearch final : public Search {
 
   // Constant after construction.
   const Catalog::Definition index_;
-  Query query_;
   uint64_t timeout_ms_ = 0;
   std::vector<Condition> filters_;
   std::optional<std::set<std::string, std::less<>>> in_keys_;
   std::optional<std::string> sort_by_;
   std::vector<Projection> returned_;  // empty: all
   bool is_descending_ = false, has_content_ = true, has_scores_ = false, has_sort_keys_ = false;
-  std::vector<ColumnSource> sources_;
+  bool returns_all_values_ = false;
+  std::optional<Highlighter> highlighter_;
   size_t score_column_ = 0;  // 0: there is none
   Ordering page_ = {.count = kDefaultPageSize};
-  Ordering gathering_;  // the page, or the k nearest
 
-  // Of the coordinator.
-  std::unique_ptr<TopRows> merged_;
-  std::vector<Row> rows_;
+  std::unique_ptr<Ranking> ranking_;
 };
 
 }  // namespace
 
-std::unique_ptr<Search> ParseDocumentSearch(Catalog::Definition index, ArgumentReader in) {
-  return std::make_unique<DocumentSearch>(std::move(index), in);
+std::unique_ptr<Search> ParseDocumentSearch(Catalog::Definition index, ArgumentReader in,
+                                            Round round) {
+  return std::make_unique<DocumentSearch>(std::move(index), in, round);
 }
 
 }  // namespace kindred::search

@@ -120,7 +120,6 @@ class IndexInfo final : public Search {
   explicit IndexInfo(Catalog::Definition index) : index_(std::move(index)) {}
 
   uint64_t timeout_ms() const override { return kTimeoutMsMax; }
-  bool needs_documents() const override { return false; }
 
  private:
   struct LastFailure {
@@ -171,10 +170,7 @@ class IndexInfo final : public Search {
     last_.Offer(time, key, in.Bytes());
   }
 
-  std::vector<std::string> FinishMerge() override { return {}; }
-
-  void WriteReply(std::span<const std::optional<Document>> /*documents*/,
-                  ReplyWriter& reply) override {
+  void WriteReply(Context&, ReplyWriter& reply) override {
     InfoMap info(reply);
     DescribeIndex(*index_, info);
     info["num_docs"].Integer(documents_);

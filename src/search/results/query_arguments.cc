@@ -10,7 +10,7 @@ QueryArguments::QueryArguments(ArgumentReader& in) {
 
 void QueryArguments::ParseOption(ArgumentReader& in) {
   in.RefuseUnsupported({"SUMMARIZE", "HIGHLIGHT", "EXPANDER", "EXPLAINSCORE", "PAYLOAD",
-                        "WITHPAYLOADS", "WITHCURSOR", "FORMAT", "BM25STD_TANH_FACTOR"});
+                        "WITHPAYLOADS", "WITHCURSOR", "FORMAT"});
   if (in.Skip("PARAMS")) {
     for (ArgumentReader pairs(in.List("PARAMS")); !pairs.done();) {
       const std::string_view name = pairs.Text("PARAMS");
@@ -19,7 +19,6 @@ void QueryArguments::ParseOption(ArgumentReader& in) {
     }
   } else if (in.Skip("DIALECT")) {
     options.dialect = in.Count("DIALECT", 1, 4);
-    if (options.dialect > 2) FailUnsupported("DIALECT " + std::to_string(options.dialect));
   } else if (in.Skip("TIMEOUT")) {
     timeout_ms = in.Count("TIMEOUT", 0, INT64_MAX);
     if (timeout_ms == 0 || timeout_ms > kTimeoutMsMax) timeout_ms = kTimeoutMsMax;
@@ -38,13 +37,11 @@ void QueryArguments::ParseOption(ArgumentReader& in) {
     CheckLimit(options.in_fields.size(), kFieldsMax, "fields");
   } else if (in.Skip("SCORER")) {
     scorer = in.Text("SCORER");
+  } else if (in.Skip("BM25STD_TANH_FACTOR")) {
+    tanh_factor = in.Count("BM25STD_TANH_FACTOR", 1, 10'000);
   } else if (!in.Skip("WITHCOUNT") && !in.Skip("WITHOUTCOUNT")) {  // The count is always exact.
     in.ExpectEnd();
   }
-}
-
-void QueryArguments::CheckScorer() const {
-  if (!IsKeyword(scorer, "BM25STD")) FailUnsupported("SCORER " + std::string(scorer));
 }
 
 void ParseLimit(ArgumentReader& in, Ordering& ordering) {

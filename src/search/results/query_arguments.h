@@ -11,22 +11,24 @@
 
 #include "aggregate/top_rows.h"
 #include "query/query_scanner.h"
+#include "query/scoring.h"
 #include "schema/argument_reader.h"
 #include "schema/search_limits.h"
 
 namespace kindred::search {
 
 struct QueryArguments {
+  QueryArguments() = default;
   // Takes the command's name, the index and the query.
   explicit QueryArguments(ArgumentReader& in);
   // Takes the next option. It fails if that is none of the common ones.
   void ParseOption(ArgumentReader& in);
-  // For a query that computes scores. Others take any scorer: redis-py names TFIDF in every
-  // aggregate.
-  void CheckScorer() const;
+  // For a query that computes scores. Others take any scorer.
+  Scoring scoring() const { return {ScorerNamed(scorer), tanh_factor}; }
 
   std::string_view text;
   std::string_view scorer = "BM25STD";
+  double tanh_factor = Scoring().tanh_factor;
   QueryOptions options;
   uint64_t timeout_ms = kDefaultTimeoutMs;
 };

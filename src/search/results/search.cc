@@ -1,8 +1,10 @@
 #include "results/search.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <utility>
 
+#include "base/check.h"
 #include "results/search_kinds.h"
 #include "schema/search_limits.h"
 #include "tree/tree_stop.h"
@@ -12,11 +14,13 @@ namespace kindred::search {
 namespace {
 
 std::unique_ptr<Search> ParseByCommand(Catalog::Definition index,
-                                       std::span<const std::string_view> args) {
+                                       std::span<const std::string_view> args, Round round) {
   const ArgumentReader in(args);
   const std::string_view command = args.size() < 2 ? "" : args[0];
-  if (IsKeyword(command, "FT.SEARCH")) return ParseDocumentSearch(std::move(index), in);
-  if (IsKeyword(command, "FT.AGGREGATE")) return ParseAggregation(std::move(index), in);
+  if (IsKeyword(command, "FT.SEARCH")) return ParseDocumentSearch(std::move(index), in, round);
+  if (IsKeyword(command, "FT.AGGREGATE")) return ParseAggregation(std::move(index), in, round);
+  if (IsKeyword(command, "FT.HYBRID")) return ParseHybridSearch(std::move(index), in, round);
+  if (IsKeyword(command, "FT.CURSOR")) return ParseCursorRead(in);
   if (IsKeyword(command, "FT.TAGVALS")) return ParseTagValues(std::move(index), in);
   if (IsKeyword(command, "FT.INFO")) return ParseIndexInfo(std::move(index), in);
   Fail("ERR syntax error");
@@ -25,13 +29,14 @@ std::unique_ptr<Search> ParseByCommand(Catalog::Definition index,
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Search>> Search::Parse(Catalog::Definition index,
-                                                      std::span<const std::string_view> args) try {
+                                                      std::span<const std::string_view> args,
+                                                      Round round) try {
   size_t bytes = 0;
   for (const std::string_view argument : args) bytes += 1 + argument.size();
   CheckLimit(bytes, kRequestBytesMax, "bytes in a query");
 
   const IndexFormat format = index->format;
-  std::unique_ptr<Search> search = ParseByCommand(std::move(index), args);
+  std::unique_ptr<Search> search = ParseByCommand(std::move(index), args, round);
   search->format_ = format;
   return search;
 } catch (const CommandError& error) {
@@ -48,19 +53,33 @@ absl::StatusOr<std::string> Search::Answer(const IndexView& view) const try {
   return absl::AbortedError(error.text);
 }
 
-absl::StatusOr<std::vector<std::string>> Search::Merge(std::span<const std::string> answers) try {
+absl::StatusOr<Demand> Search::Merge(std::span<const std::string> answers) try {
   for (const std::string& answer : answers) {
     ByteReader in(answer);
     ReadAnswer(in);
     if (!in.AtEnd()) Fail("ERR a node has sent a malformed search result");
   }
-  return FinishMerge();
+  return Supply({});
 } catch (const CommandError& error) {
   return absl::AbortedError(error.text);
 }
 
-void Search::Reply(std::span<const std::optional<Document>> documents, ReplyWriter& reply) try {
-  WriteReply(documents, reply);
+absl::StatusOr<Demand> Search::Supply(std::vector<std::optional<Document>> fetched) try {
+  CHECK(fetched.size() == demanded_.size());
+  for (size_t i = 0; i < fetched.size(); ++i)
+    documents_.emplace(std::move(demanded_[i]), std::move(fetched[i]));
+  Demand demand;
+  Review(demand);
+  std::ranges::sort(demand.keys);
+  demand.keys.erase(std::unique(demand.keys.begin(), demand.keys.end()), demand.keys.end());
+  demanded_ = demand.keys;
+  return demand;
+} catch (const CommandError& error) {
+  return absl::AbortedError(error.text);
+}
+
+void Search::Reply(Context& context, ReplyWriter& reply) try {
+  WriteReply(context, reply);
 } catch (const CommandError& error) {
   reply.Error(error.text);
 }

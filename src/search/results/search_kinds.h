@@ -4,6 +4,7 @@
 
 #include <memory>
 
+#include "results/round.h"
 #include "schema/argument_reader.h"
 #include "schema/catalog.h"
 
@@ -11,8 +12,12 @@ namespace kindred::search {
 
 class Search;
 
-std::unique_ptr<Search> ParseDocumentSearch(Catalog::Definition index, ArgumentReader in);
-std::unique_ptr<Search> ParseAggregation(Catalog::Definition index, ArgumentReader in);
+std::unique_ptr<Search> ParseDocumentSearch(Catalog::Definition index, ArgumentReader in,
+                                            Round round);
+std::unique_ptr<Search> ParseAggregation(Catalog::Definition index, ArgumentReader in, Round round);
+std::unique_ptr<Search> ParseHybridSearch(Catalog::Definition index, ArgumentReader in,
+                                          Round round);
+std::unique_ptr<Search> ParseCursorRead(ArgumentReader in);
 std::unique_ptr<Search> ParseTagValues(Catalog::Definition index, ArgumentReader in);
 std::unique_ptr<Search> ParseIndexInfo(Catalog::Definition index, ArgumentReader in);
 

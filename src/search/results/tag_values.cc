@@ -25,7 +25,6 @@ class TagValues final : public Search {
   TagValues(Catalog::Definition index, size_t field) : index_(std::move(index)), field_(field) {}
 
   uint64_t timeout_ms() const override { return kDefaultTimeoutMs; }
-  bool needs_documents() const override { return false; }
 
  private:
   static RowGroups NewGroups() { return RowGroups({.columns = {0}, .reducers = {}}, 1); }
@@ -43,10 +42,8 @@ class TagValues final : public Search {
   }
 
   void ReadAnswer(ByteReader& in) override { merged_.Merge(in); }
-  std::vector<std::string> FinishMerge() override { return {}; }
 
-  void WriteReply(std::span<const std::optional<Document>> /*documents*/,
-                  ReplyWriter& reply) override {
+  void WriteReply(Context&, ReplyWriter& reply) override {
     reply.Set(merged_.total());
     for (const Row& row : merged_.Take()) reply.Bulk(TagOfTerm(row[0].text));
   }

@@ -31,16 +31,16 @@ Cell AsNumber(const Cell& cell) {
   return cell.type == Cell::Type::kText ? Cell::StoredNumber(cell.text) : cell;
 }
 
-// A string that spells a number is compared with a number as one.
-int Order(const Row& a) {
-  if (a[0].type != a[1].type && a[0].ToNumber() && a[1].ToNumber())
-    return AsNumber(a[0]).Compare(AsNumber(a[1]));
-  return a[0].Compare(a[1]);
-}
-
+// A string is compared with a number as one. If it spells none, it is unequal, and has no order.
 template <typename Test>
 Cell Comparison(const Row& a) {
-  return Cell::Number(Test()(Order(a), 0));
+  const bool has_number = a[0].type == Cell::Type::kNumber || a[1].type == Cell::Type::kNumber;
+  const bool needs_order = Test()(-1, 0) != Test()(1, 0);
+  if (!has_number || (!needs_order && !(a[0].ToNumber() && a[1].ToNumber())))
+    return Cell::Number(Test()(a[0].Compare(a[1]), 0));
+  const double left = NumberOf(a[0]), right = NumberOf(a[1]);
+  if (left != right) return Cell::Number(Test()(left, right));
+  return Cell::Number(Test()(AsNumber(a[0]).Compare(AsNumber(a[1])), 0));
 }
 
 template <typename Operation>
@@ -139,7 +139,7 @@ Cell FormatTime(const Row& a) {
   char text[1024];
   const size_t size =
       std::strftime(text, sizeof(text), a.size() > 1 ? a[1].text.c_str() : "%FT%TZ", &*date);
-  return Cell::Text(std::string_view(text, size));
+  return size == 0 ? Cell() : Cell::Text(std::string_view(text, size));
 }
 
 Cell ParseTime(const Row& a) {

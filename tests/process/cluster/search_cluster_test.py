@@ -107,6 +107,33 @@ def test_a_dropped_index_frees_its_disk_space(directory):
     wait_until(lambda: table_bytes() < with_index / 2)
 
 
+def test_a_cursor_is_read_at_any_node_by_users_of_its_index(directory):
+    cluster = indexed_cluster(directory, 3, 100, "--threads", 2)
+    clients = [Client(port) for server in cluster for port in (server.port, server.cluster_port)]
+    begin = ("ft.aggregate", "docs", "*", "load", 1, "@n", "withcursor", "count", 7)
+    (_, *rows), cursor = clients[0](*begin)
+    assert 0 < cursor < 2 ** 53
+
+    stranger = cluster[1].client()
+    stranger("ft.create", "others", "prefix", 1, "other:", "schema", "n", "numeric")
+    stranger("acl", "setuser", "app", "on", "nopass", "+@search", "~other:*")
+    stranger("auth", "app", "")
+    for action in ("read", "del"):
+        assert error_of(stranger, "ft.cursor", action, "docs", cursor).startswith("NOPERM")
+        assert error_of(stranger, "ft.cursor", action, "others", cursor).startswith("Cursor")
+
+    while cursor:
+        (_, *more), cursor = clients[len(rows) % 6]("ft.cursor", "read", "docs", cursor)
+        rows += more
+    assert sorted(int(number) for _, number in rows) == list(range(100))
+
+    deleted, lost = clients[0](*begin)[1], clients[0](*begin)[1]
+    assert clients[2]("ft.cursor", "del", "docs", deleted) == "OK"
+    assert error_of(clients[4], "ft.cursor", "read", "docs", deleted) == f"Cursor not found, id: {deleted}"
+    cluster[0].kill()
+    assert error_of(clients[4], "ft.cursor", "read", "docs", lost).startswith("Cursor not found")
+
+
 def test_a_user_needs_access_to_all_keys_of_an_index(directory):
     server = indexed_cluster(directory, 1, 5)[0]
     admin = server.client()
@@ -122,6 +149,7 @@ def test_a_user_needs_access_to_all_keys_of_an_index(directory):
         client = user(*rules)
         for command in (("ft.search", "alias", "*"), ("ft.aggregate", "docs", "*"), ("ft.info", "docs"),
                         ("ft.tagvals", "docs", "kind"), ("ft.dropindex", "docs"), ("ft.aliasdel", "alias"),
+                        ("ft.hybrid", "docs", "search", "*", "vsim", "@v", "$v"),
                         ("ft.aliasadd", "mine", "docs"), ("ft.create", "mine", *SCHEMA)):
             assert error_of(client, *command).startswith("NOPERM"), (rules, command)
         in_multi = client.pipeline([("multi",), ("ft.search", "docs", "*"), ("exec",)])[-1][0]

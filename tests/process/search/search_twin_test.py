@@ -1,9 +1,13 @@
 """Searches on real nodes agree with lib/search_twin.py right after random writes through other
-nodes. KINDRED_SEED and KINDRED_STEPS give other and longer runs."""
+nodes, and beside writers. KINDRED_SEED and KINDRED_STEPS give other and longer runs."""
 
+import concurrent.futures
+import contextlib
+import itertools
 import math
 import os
 import random
+import threading
 
 import search_twin as twin
 from kindred import Cluster, run
@@ -89,6 +93,106 @@ def test_one_node_also_in_its_scores(directory):
 
 def test_four_nodes_of_which_none_has_all_documents(directory):
     agree(directory, 4)
+
+
+@contextlib.contextmanager
+def writers(servers, write):
+    """One at each server, which calls write(client, draw) again and again."""
+    stops = threading.Event()
+
+    def work(server):
+        client, draw = server.client(), random.Random(SEED + server.port)
+        while not stops.is_set():
+            write(client, draw)
+
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        futures = [pool.submit(work, server) for server in servers]
+        try:
+            yield
+        finally:
+            stops.set()
+        for future in futures:
+            future.result()
+
+
+def as_dict(pairs):
+    return {name.decode(): value for name, value in zip(pairs[::2], pairs[1::2])}
+
+
+def compare_beside_writers(client, draw, versions, still):
+    """A document names its version. The first `still` versions are never replaced."""
+    queries = twin.Queries(draw, versions[:still])
+    text, score = queries.query(draw.randrange(2))
+
+    def ask(command, query, options):
+        return client(command, "hash", query, *options.split(), "DIALECT", 2, "PARAMS", 2, "v", twin.blob(queries.vector))
+
+    def check(total, rows, values, value_of, matches=lambda document: score(document) is not None):
+        shown = [versions[int(row["version"])] for row in rows]
+        assert all(map(matches, shown)), text
+        assert len(rows) == min(total, 5), (text, total, rows)
+        assert values == sorted(values) == list(map(value_of, shown)), (text, values, shown)
+        end = values[-1] if len(rows) == 5 else math.inf
+        assert all(d in shown for d in versions[:still] if matches(d) and value_of(d) < end), text
+
+    def distance(document):
+        return twin.squared_distance(document, queries.vector)
+
+    total, *found = ask("ft.search", text, "SORTBY n WITHSORTKEYS LIMIT 0 5")
+    check(total, list(map(as_dict, found[2::3])), [float(key[1:]) for key in found[1::3]], lambda d: d["n"])
+
+    total, *found = ask("ft.search", "@body:rain", "SCORER DISMAX WITHSCORES LIMIT 0 5")
+    check(total, list(map(as_dict, found[2::3])), [-float(number) for number in found[1::3]],
+          lambda d: -d["body"].count("rain"), lambda d: "rain" in d["body"])
+
+    knn = f"({text})=>[KNN 5 @v $v EF_RUNTIME 500 AS d]"
+    total, *found = ask("ft.search", knn, "SORTBY d")
+    rows = list(map(as_dict, found[1::2]))
+    check(total, rows, [float(row["d"]) for row in rows], distance)
+
+    # The first reads documents, and the second only the index.
+    for load in ("LOAD *", "LOAD 1 @version"):
+        for query, value_of in ((text, lambda d: 2 * d["n"]), (knn, distance)):
+            total, *found = ask("ft.aggregate", query, f"{load} {'APPLY 2*@n AS d' * (query == text)} SORTBY 1 @d MAX 5")
+            rows = list(map(as_dict, found))
+            check(total, rows, [float(row["d"]) for row in rows], value_of)
+
+
+def test_each_reply_is_of_one_version_of_each_document_beside_writers(directory):
+    cluster = Cluster(directory, 4, ("--vnodes", 64)).start()
+    clients, draw = [server.client() for server in cluster], random.Random(SEED)
+    clients[0](*twin.create_command("hash"), "version", "NUMERIC")
+    versions = [{"version": number, **{name: twin.draw_value(draw, name) for name in twin.FIELDS}} for number in range(500)]
+
+    def put(key, document):
+        return "hset", f"hash:{key}", *(word for field in document.items() for word in twin.set_command("hash", "", *field)[2:])
+
+    def write(client, its):
+        replies = client.pipeline([put(key, its.choice(versions[15:])) if its.randrange(5) else ("del", f"hash:{key}")
+                                   for key in its.sample(range(15, 50), 8)])
+        assert all(isinstance(reply, int) for reply in replies), replies
+
+    for key in range(50):
+        clients[0](*put(key, versions[key]))
+    with writers(cluster[:2], write):
+        for _ in range(STEPS):
+            compare_beside_writers(draw.choice(clients), draw, versions, still=15)
+
+
+def test_the_oldest_open_document_is_found_while_another_client_closes_it(directory):
+    cluster = Cluster(directory, 3, ("--vnodes", 64)).start()
+    reader, numbers = cluster[0].client(), itertools.count()
+    reader(*"ft.create tickets SCHEMA state TAG opened NUMERIC SORTABLE".split())
+    reader.pipeline([("hset", number, "state", "open", "opened", number) for number in range(400)])
+
+    def close(client, draw):
+        client.pipeline([command for n in itertools.islice(numbers, draw.choice((1, 30))) for command in (
+            ("hset", n + 400, "state", "open", "opened", n + 400), ("hset", n, "state", "closed"))])
+
+    with writers(cluster[1:2], close):
+        for _ in range(2 * STEPS):
+            found = reader(*"ft.search tickets @state:{open} SORTBY opened LIMIT 0 1".split())
+            assert len(found) == 3 and as_dict(found[2]) == {"state": b"open", "opened": found[1]}, found
 
 
 if __name__ == "__main__":

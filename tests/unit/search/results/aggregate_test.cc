@@ -51,10 +51,62 @@ TEST_F(Aggregates, RunTheirStepsInOrder) {
               "[3 [e nil c 3] [e p c 1] [e q c 2]]"},
              {"GROUPBY 1 @t SORTBY 1 @n", "Property `n` not loaded nor in schema"},
              {"SCORER TFIDF LIMIT 0 0", "[5]"},
-             {"SCORER TFIDF ADDSCORES", "ERR SCORER TFIDF is not supported"},
-             {"WITHCURSOR", "ERR WITHCURSOR is not supported"}}) {
+             {"SCORER HAMMING ADDSCORES", "ERR SCORER HAMMING is not supported"},
+             {"LIMIT 0 2 APPLY @n+1 AS m SORTBY 2 @n DESC", "[5 [n 8 m 9] [n 5 m 6]]"},
+             {"LIMIT 0 2 APPLY @n+1 AS m SORTBY 2 @m DESC", "[2 [n 3 m 4] [n 1 m 2]]"},
+             {"SORTBY 0 FILTER @n>4 LIMIT 0 1", "[2 [n 8]]"},
+             {"GROUPBY 0 REDUCE TOLIST 1 @n AS l GROUPBY 0 REDUCE QUANTILE 2 @l 1 AS q REDUCE "
+              "STDDEV 1 @l AS s REDUCE COUNT_DISTINCT 1 @l AS c",
+              "[1 [q 8 s 2.98607881119 c 1]]"}}) {
     EXPECT_EQ(world_.Aggregate(steps), rows) << steps;
   }
+}
+
+TEST_F(Aggregates, DoNotOrderAWordAndANumber) {
+  EXPECT_EQ(world_.Ask("FT.AGGREGATE", "@t:{y}", "FILTER @t>1"),
+            "Error converting string 'y' to number");
+}
+
+TEST(LoadAll, KeepsTheCaseOfASortableField) {
+  SearchWorld world("SCHEMA t TAG SORTABLE");
+  world.Hash("a", {"t", "Tea"});
+  EXPECT_EQ(world.Aggregate("SORTBY 1 @t"), "[1 [t tea]]");
+  EXPECT_EQ(world.Aggregate("LOAD * SORTBY 1 @t"), "[1 [t Tea]]");
+}
+
+TEST_F(Aggregates, ACursorGivesTheRowsOfItsBeginning) {
+  EXPECT_EQ(world_.Aggregate("WITHCURSOR COUNT 1 LOAD 1 @n"), "[[5 [n 1]] 1]");
+  world_.Delete("b");
+  EXPECT_EQ(world_.Run(Split("FT.CURSOR READ i 1 COUNT 3")), "[[5 [n 3] [n 8] [n 3]] 1]");
+  world_.protocol = 3;
+  EXPECT_EQ(world_.Run(Split("FT.CURSOR READ i 1")),
+            "[{attributes [] format STRING results [{extra_attributes {n 5} values []}] "
+            "total_results 5 warning []} 0]");
+  EXPECT_EQ(world_.Run(Split("FT.CURSOR READ i 1")), "Cursor not found, id: 1");
+}
+
+TEST_F(Aggregates, CursorsAreBoundedInNumberAndTime) {
+  const auto open = [this] { return world_.Aggregate("WITHCURSOR COUNT 1 MAXIDLE 50"); };
+  for (size_t i = 0; i < Cursors::kPerIndexMax; ++i) open();
+  EXPECT_EQ(open(), "ERR the limit of 128 open cursors of an index on this node is exceeded");
+  EXPECT_EQ(world_.Run(Split("FT.CURSOR DEL i 1")), "OK");
+  EXPECT_EQ(world_.Run(Split("FT.CURSOR DEL i 1")), "Cursor does not exist");
+  EXPECT_EQ(open(), "[[5 []] 130]");
+  for (int i = 0; i < 2; ++i) {
+    world_.now_ms += 40;
+    EXPECT_EQ(world_.Run(Split("FT.CURSOR READ i 2")), "[[5 []] 2]");
+  }
+  EXPECT_EQ(world_.Run(Split("FT.CURSOR READ i 3")), "Cursor not found, id: 3");
+  world_.cursors.Sweep(world_.now_ms, [](uint64_t) { return true; });
+  EXPECT_EQ(open(), "[[5 []] 131]");
+}
+
+TEST(Cursors, ADroppedIndexGivesItsBytesBack) {
+  Cursors cursors;
+  EXPECT_TRUE(cursors.Open(1, 1, {.rows = std::string(Cursors::kBytesMax, 0)}, 0).ok());
+  EXPECT_FALSE(cursors.Open(2, 1, {.rows = "x"}, 0).ok());
+  cursors.Sweep(0, [](uint64_t index) { return index == 2; });
+  EXPECT_TRUE(cursors.Open(2, 1, {.rows = "x"}, 0).ok());
 }
 
 TEST(StoredNumbers, KeepTheirDigits) {
@@ -82,6 +134,10 @@ TEST_F(Aggregates, EvaluateExpressions) {
              {"1/0", "inf"},
              {"!0 && 1<2 || 'x'+1", "1"},
              {"'10' > 9", "1"},
+             {"'x' == 1", "0"},
+             {"'x' != 1", "1"},
+             {"sqrt(-1) > 1", "0"},
+             {"timefmt(0, '')", "nil"},
              {"NULL + 1", "nil"},
              {"case(exists(NULL), 'a', 'b')", "b"},
              {"floor(sqrt(10)) + log2(8)", "6"},

@@ -171,8 +171,8 @@ TEST(Query, NamesWhatItRefuses) {
                      {"@s:{x}", "Expected a TAG field at offset 2 near s"},
                      {"@s:*", "Syntax error at offset 4 near *"},
                      {"$p", "No such parameter `p`"}});
-  EXPECT_EQ(world.Find("*", "HIGHLIGHT"), "ERR HIGHLIGHT is not supported");
-  EXPECT_EQ(world.Find("fox", "SCORER TFIDF"), "ERR SCORER TFIDF is not supported");
+  EXPECT_EQ(world.Find("*", "SUMMARIZE"), "ERR SUMMARIZE is not supported");
+  EXPECT_EQ(world.Find("fox", "SCORER HAMMING"), "ERR SCORER HAMMING is not supported");
   EXPECT_EQ(world.Find(std::string(100'000, '(')),
             "ERR the limit of 512 levels in a query is exceeded");
   std::string tags = "@t:{x";

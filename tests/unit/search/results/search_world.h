@@ -130,13 +130,21 @@ struct SearchWorld {
     while (vectors.NeedsLoading(*index())) LoadVectors(*index(), 100, store, vectors);
   }
 
-  std::string Run(const Words& args) {
-    const auto parsed = Search::Parse(index(), Views(args));
+  std::string Run(const Words& args) { return RunRound(args, {first_round}); }
+
+  std::string RunRound(const Words& args, Round round) {
+    last_round = round.number++;
+    const auto parsed = Search::Parse(index(), Views(args), {last_round});
     if (!parsed.ok()) return std::string(parsed.status().message());
     Search& search = **parsed;
     const std::vector<KeyedDocument> marked = Marked();
     Words answers;
-    for (size_t node = 0; node < nodes; ++node) {
+    if (search.used_cursor()) {
+      const auto batch = cursors.Answer(index()->id, Views(args), now_ms);
+      if (!batch.ok()) return std::string(batch.status().message());
+      answers.push_back(*batch);
+    }
+    for (size_t node = 0; node < nodes && !search.used_cursor(); ++node) {
       store.is_scanning = false;
       const auto accepts = [&](std::string_view key) { return Hash64(key) % nodes == node; };
       const auto answer = search.Answer(
@@ -145,16 +153,26 @@ struct SearchWorld {
       answers.push_back(*answer);
     }
     before_merge(answers);
-    const auto keys = search.Merge(answers);
-    if (!keys.ok()) return std::string(keys.status().message());
-    std::vector<std::optional<Document>> fetched;
-    for (size_t i = 0; i < keys->size() && search.needs_documents(); ++i)
-      fetched.push_back(Fetch((*keys)[i]));
-    fetches = fetched.size();
+    auto demand = search.Merge(answers);
+    for (fetches = 0; demand.ok() && !demand->empty();) {
+      if (demand->needs_round) return RunRound(args, round);
+      std::vector<std::optional<Document>> fetched;
+      for (const std::string& key : demand->keys) fetched.push_back(Fetch(key));
+      fetches += fetched.size();
+      demand = search.Supply(std::move(fetched));
+    }
+    return demand.ok() ? Reply(search) : std::string(demand.status().message());
+  }
 
+  std::string Reply(Search& search) {
     std::string bytes;
     ReplyWriter writer(&bytes, protocol);
-    search.Reply(fetched, writer);
+    Search::Context context = {.elapsed_ms = 7, .cursor_id = last_cursor + 1};
+    search.Reply(context, writer);
+    if (context.cursor) {
+      const absl::Status status = cursors.Open(index()->id, ++last_cursor, *context.cursor, now_ms);
+      if (!status.ok()) return std::string(status.message());
+    }
     ReplyNode reply;
     CHECK(ParseReply(bytes, &reply).value() == bytes.size());
     return Shown(reply);
@@ -182,7 +200,10 @@ struct SearchWorld {
   uint64_t time = 0, time_min = 0, now_ms = 1000;
   int protocol = 2;
   bool is_late = false;
-  size_t fetches = 0;
+  size_t fetches = 0;  // of the last round
+  uint8_t first_round = 1, last_round = 0;
+  Cursors cursors;
+  uint64_t last_cursor = 0;
   std::function<void(Words& answers)> before_merge = [](Words&) {};
 };
 

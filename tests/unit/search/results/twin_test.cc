@@ -223,8 +223,8 @@ TEST(SearchTwin, DamagedAnswersAndCatalogsAreRefusedOrHarmless) {
     Damage(answers[random.Below(answers.size())], random);
   };
   for (const char* line :
-       {"FT.SEARCH i * SORTBY n WITHSORTKEYS", "FT.INFO i", "FT.TAGVALS i t",
-        "FT.AGGREGATE i * LOAD * APPLY split(@t) AS l",
+       {"FT.SEARCH i * SORTBY n WITHSORTKEYS", "FT.SEARCH i ~fox WITHSCORES LIMIT 1 2", "FT.INFO i",
+        "FT.TAGVALS i t", "FT.AGGREGATE i * LOAD * APPLY split(@t) AS l",
         "FT.AGGREGATE i * GROUPBY 1 @t REDUCE TOLIST 1 @s REDUCE FIRST_VALUE 1 @n"}) {
     int refused = 0;
     for (int i = 0; i < 300; ++i) refused += twin.world.Run(Split(line)).starts_with("ERR a node");
