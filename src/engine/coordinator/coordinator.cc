@@ -180,15 +180,16 @@ void Coordinator::SplitIfRefused(Job* job) {
         whole.commands->MayWrite()
             ? reason == FailureReason::kDiskFull && !whole.commands->AddsData()
             : reason == FailureReason::kDiskFailed || reason == FailureReason::kTopologyChanging;
-    const bool splits = is_only_as_one || reason == FailureReason::kGaveWay ||
-                        !RunsAsOne(request, KeysOf(*request.row, request.args), *turn.view);
+    const bool splits =
+        is_only_as_one || reason == FailureReason::kGaveWay ||
+        !RunsAsOne(request, KeysOf(*request.row, request.args), *turn.view, parts_.settings.rules);
     splits ? RunSplit(request, whole.then, turn) : whole.then(std::move(result), turn);
   };
 }
 
 void Coordinator::RunSplit(Request request, Job::Then then, const Turn& turn) {
   std::vector<std::string_view> args;
-  if (request.row->kind == RowKind::kWrite)
+  if (request.row->kind == RowKind::kWrite && !Sabotaged(parts_.settings.rules.split_key_once))
     request.args = args = EachKeyOnce(request.args, request.row->join == Join::kAllOk ? 2 : 1);
   const KeyRange keys = KeysOf(*request.row, request.args);
   const bool has_parts = request.row->kind == RowKind::kWrite && keys.count > 1;

@@ -30,7 +30,7 @@ Path PathOf(const Request& request, const ClusterView& view, bool has_left, cons
   if (StagedRun::IsLargeRestore(row, request.args)) return Path::kStaged;
   const KeyRange keys = KeysOf(row, request.args);
   if (row.join != Join::kOneKey) {
-    if (!RunsAsOne(request, keys, view)) return Path::kKeyByKey;
+    if (!RunsAsOne(request, keys, view, rules)) return Path::kKeyByKey;
     return !view.is_alone() && HasOneVnode(request.args, keys, view) ? Path::kPrimary
                                                                      : Path::kTransaction;
   }

@@ -385,7 +385,8 @@ void TransactionRun::Prepare(const Turn& turn) {
                             turn.view->CommonVnode(reads_.keys().record_keys()).has_value();
   // A flush on the way would end a tree that was named here, and leave the share's other keys.
   const auto is_new_page = [this](size_t key) {
-    return IsPageKey(reads_.keys()[key]) && reads_.records()[key].empty();
+    return IsPageKey(reads_.keys()[key]) && reads_.records()[key].empty() &&
+           !Sabotaged(parts_.settings.rules.date_new_trees);
   };
   if (!decision_.is_open() &&
       (!is_one_share || !reads_.Where(is_new_page).empty() || std::ranges::any_of(jobs_, pops)))

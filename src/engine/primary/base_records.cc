@@ -115,7 +115,7 @@ std::vector<BaseRecords::MetGroup> BaseRecords::TakeUndecided() {
   return met;
 }
 
-void BaseRecords::Conclude(const std::vector<UndecidedGroup>& groups) {
+void BaseRecords::Conclude(const std::vector<UndecidedGroup>& groups, const Rules& rules) {
   std::vector<std::string> keys;
   std::vector<Record> shown;
   for (size_t i = 0; i < size(); ++i) {
@@ -123,7 +123,8 @@ void BaseRecords::Conclude(const std::vector<UndecidedGroup>& groups) {
     shown.push_back((*this)[i]);
   }
   const auto flushed = [this](uint8_t db) { return stripe_.flushed(db); };
-  const std::vector<Record> records = kindred::Conclude(keys, std::move(shown), groups, flushed);
+  const std::vector<Record> records =
+      kindred::Conclude(keys, std::move(shown), groups, flushed, rules.outlive_flush);
   merged_.assign(records.begin(), records.end());
 }
 

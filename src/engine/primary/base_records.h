@@ -73,7 +73,7 @@ class BaseRecords {
   // those that are kept here, and those that were told since the last call.
   std::vector<MetGroup> TakeUndecided();
   // The records become what they are with these groups, or without them (primary/conclusion.h).
-  void Conclude(const std::vector<UndecidedGroup>& groups);
+  void Conclude(const std::vector<UndecidedGroup>& groups, const Rules& rules);
 
   // Whether no other node than `actor` can have run a command on the i-th key that was sent then,
   // or will.

@@ -31,7 +31,8 @@ bool IsOvertaken(const Record& record, const Dot& dot) {
 
 std::vector<Record> Conclude(const std::vector<std::string>& keys, std::vector<Record> shown,
                              std::vector<UndecidedGroup> groups,
-                             const std::function<uint64_t(uint8_t db)>& flushed) {
+                             const std::function<uint64_t(uint8_t db)>& flushed,
+                             Rule outlive_flush) {
   CHECK(keys.size() == shown.size());
   std::vector<Record> records = std::move(shown);
   absl::flat_hash_map<std::string_view, size_t> places;
@@ -44,7 +45,7 @@ std::vector<Record> Conclude(const std::vector<std::string>& keys, std::vector<R
   SortByTime(&groups);
   for (const UndecidedGroup& group : groups) {
     bool decided = false, dropped = false;
-    const bool outlives = OutlivesFlush(*group, flushed);
+    const bool outlives = OutlivesFlush(*group, flushed) && !Sabotaged(outlive_flush);
     for (const Guarded::Item& item : group->items) {
       const Dot& dot = item.dot;
       decided = decided || record_of(item).context.Covers(dot);

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/container/inlined_vector.h"
+#include "base/rule.h"
 #include "causal/record.h"
 #include "replica/undecided_groups.h"
 
@@ -28,7 +29,8 @@ namespace kindred {
 // part that still names a decision nothing is adopted: that says that all is dropped.
 std::vector<Record> Conclude(const std::vector<std::string>& keys, std::vector<Record> shown,
                              std::vector<UndecidedGroup> groups,
-                             const std::function<uint64_t(uint8_t db)>& flushed);
+                             const std::function<uint64_t(uint8_t db)>& flushed,
+                             Rule outlive_flush = true);
 
 // Whether it writes a database that has not been flushed since. If it was decided, that write must
 // not be lost, so a flush of its other keys does not drop it.

@@ -81,7 +81,7 @@ void Primary::Compute(Work& work, bool validated, const Turn& turn) {
     return decided ? WriteUnguarded(work, true, turn) : Write(work, {}, turn);
   }
   if (const auto& groups = work.batch.front()->concludes; !groups.empty()) {
-    work.base.Conclude(groups);
+    work.base.Conclude(groups, parts_.settings.rules);
     return Write(work, {}, turn);
   }
   if (RefuseDisplaced(work, turn)) return;

@@ -201,6 +201,10 @@ struct Rules {
   Rule flush_shares = true;    // no share is prepared after a flush that is later than its decision
   Rule flush_reads = true;     // a transaction does not read on both sides of a flush
   Rule drain_for_swap = true;  // commands end before any node swaps databases
+  Rule date_new_trees = true;  // a share with a new tree has a decision, which a flush can end
+  Rule outlive_flush = true;   // a flush of one database drops no undecided write of another
+  Rule await_joiner = true;    // commands stay atomic while a joiner's links come up
+  Rule split_key_once = true;  // a command that runs key by key writes a repeated key once
 
   // A node that returns (maintenance/return_tracker.h, tests/sim/return_test.cc).
   Rule notice_isolation = true;  // it catches up after an isolation, as after a start

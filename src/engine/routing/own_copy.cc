@@ -45,18 +45,20 @@ bool NeedsOnlyHeader(const CommandRow& row) {
 }
 
 // A key has no majority, so it needs stand-ins; or the disks allow only plain reads and deletions.
-bool WorksOnlyKeyByKey(const Request& request, KeyRange keys, const ClusterView& view) {
+bool WorksOnlyKeyByKey(const Request& request, KeyRange keys, const ClusterView& view,
+                       const Rules& rules) {
+  const bool awaits_joiner = !Sabotaged(rules.await_joiner);
   // The links of a node that has just joined come up in a moment, and primaries wait for them.
   const auto is_away = [&](Peer peer) {
     return !view.link_up(view.FirstHopTo(peer)) &&
-           (view.gone(peer) || !view.topology().is_moving());
+           (view.gone(peer) || !view.topology().is_moving() || !awaits_joiner);
   };
   const auto is_well = [&](Peer peer) { return !is_away(peer) && !view.has_disk_trouble(peer); };
   if (std::ranges::all_of(view.members(), is_well)) return false;
   for (size_t i = 0; i < keys.count; ++i) {
     const uint16_t slot = view.topology().SlotOf(request.args[keys.At(i)]);
     const ReplicaSet& replicas = view.ReplicasOf(view.topology().VnodeOf(slot));
-    const bool has_stand_ins = view.members().size() > replicas.size();
+    const bool has_stand_ins = view.members().size() > replicas.size() || !awaits_joiner;
     const auto serves = [&](Peer peer) {
       return has_stand_ins ? is_well(peer) : !view.has_disk_trouble(peer);
     };
@@ -69,7 +71,7 @@ bool WorksOnlyKeyByKey(const Request& request, KeyRange keys, const ClusterView&
 
 }  // namespace
 
-bool RunsAsOne(const Request& request, KeyRange keys, const ClusterView& view) {
+bool RunsAsOne(const Request& request, KeyRange keys, const ClusterView& view, const Rules& rules) {
   const Consistency& consistency = *request.consistency;
   if (keys.count < 2 || keys.count > StripeLocks::kKeysMax || consistency.context.has_value())
     return false;
@@ -85,7 +87,7 @@ bool RunsAsOne(const Request& request, KeyRange keys, const ClusterView& view) {
   // A transaction reads only a majority, and is answered before the replicas show its writes.
   if (level.Of(view.replicas()) > view.replicas() / 2 + 1) return false;
   return (!request.cluster_face || InOneSlot(*request.row, request.args, view.topology())) &&
-         !WorksOnlyKeyByKey(request, keys, view);
+         !WorksOnlyKeyByKey(request, keys, view, rules);
 }
 
 OwnCopy::Covered OwnCopy::CoveredBy(const CommandRow& row, const Consistency& consistency,
@@ -111,7 +113,7 @@ bool OwnCopy::Answer(const Request& request, KeyRange keys, std::string* reply,
   }
   const Covered covered = CoveredBy(row, *request.consistency, turn);
   if (covered == Covered::kNot) return false;
-  if (row.join == Join::kArray && RunsAsOne(request, keys, *turn.view)) {
+  if (row.join == Join::kArray && RunsAsOne(request, keys, *turn.view, parts_.settings.rules)) {
     return ReadTogether(request, keys, covered, reply, submitted, turn);
   }
   ReplyWriter writer(reply, request.protocol, request.reply_bytes_max);
