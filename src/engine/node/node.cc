@@ -532,7 +532,7 @@ void Node::OnLinkUp(Peer peer, uint64_t now_ms) {
 }
 
 void Node::OnLinkDown(Peer peer, uint64_t now_ms) {
-  shared_.cluster().OnLinkDown(peer, loop_);
+  const bool is_loss = shared_.cluster().OnLinkDown(peer, loop_);  // or a failed attempt to dial
   shared_.primaries().SenderOf(loop_).Flush(
       TurnAt(now_ms));  // so that the peer is known to lack it
   shared_.changes().OnLinkDown(peer, loop_);
@@ -549,7 +549,8 @@ void Node::OnLinkDown(Peer peer, uint64_t now_ms) {
   seeker_.OnLinkDown(peer);
   announcer_.OnLinkDown(peer, turn.out);
   publisher_.OnLinkDown(peer, turn.out);
-  shared_.events().ForgetCopies(turn);
+  // A peer behind a broken link may go on writing, and its invalidations are not relayed.
+  if (is_loss || turn.view->IsRelayed(peer)) shared_.events().ForgetCopies(turn);
   healer_.OnLinkDown(peer);
   SettleHandovers(turn);
 }

@@ -128,11 +128,13 @@ void ClusterState::OnClusterVersion(Peer from, uint8_t version) {
   RebuildViewLocked();
 }
 
-void ClusterState::OnLinkDown(Peer peer, uint32_t lane) {
+bool ClusterState::OnLinkDown(Peer peer, uint32_t lane) {
   std::lock_guard lock(mutex_);
-  if (!liveness_.OnDown(peer, lane)) return;
+  const bool was_up = liveness_.link_up(peer);
+  if (!liveness_.OnDown(peer, lane)) return false;
   if (lane == 0 && peer < peer_ids_.size()) peer_versions_.OnLinkDown(peer_ids_[peer]);
   RebuildViewLocked();
+  return was_up;
 }
 
 std::vector<ClusterState::PeerLink> ClusterState::links() const {

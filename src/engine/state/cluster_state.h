@@ -56,7 +56,7 @@ class ClusterState {
 
   // Liveness, as links tell it.
   void OnLinkUp(Peer peer, uint32_t lane, uint64_t now_ms);
-  void OnLinkDown(Peer peer, uint32_t lane);
+  bool OnLinkDown(Peer peer, uint32_t lane);  // whether all links to it were up until now
   void OnHeard(Peer peer, uint32_t lane, uint64_t now_ms);
   uint64_t HeardMs(Peer peer) const;  // last, on any lane
   void OnLivenessTick(uint32_t lane, uint64_t now_ms);

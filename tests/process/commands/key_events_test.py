@@ -1,6 +1,8 @@
 """Clients of any node hear of the keys that others change: by keyspace notifications, and where they
 keep copies of what they have read."""
 
+import time
+
 from kindred import Cluster, run, wait_until
 
 
@@ -56,6 +58,19 @@ def test_copies_are_invalid_when_any_node_changes_them(directory):
         assert looked_up(reader, copies, hear, b"k0") is not None
         writer("flushall")
         wait_until(lambda: looked_up(reader, copies, hear, b"k0") is None, 5.0, "flushed")
+
+
+def test_the_loss_of_a_node_invalidates_all_copies_once(directory):
+    cluster = Cluster(directory, options=("--threads", 2)).start()
+    with cluster[0].client() as reader:
+        reader("hello", 3)
+        assert reader("client", "tracking", "on") == "OK"
+        cluster[2].kill()
+        assert reader.read() == [b"invalidate", None]
+        time.sleep(1)  # for several attempts to dial it
+        assert reader("ping") == "PONG"
+        cluster[2].start()
+        assert reader.read() == [b"invalidate", None]
 
 
 def hear_all(reader, hear):
