@@ -186,12 +186,16 @@ struct Rules {
   Rule index_first = true;     // a new replica counts when its indexes are built
 
   // Wide commands (tests/sim/wide_commands_test.cc).
-  Rule keep_grant_tally = true;  // a question that is asked again keeps its round,
-  Rule keep_base_tally = true;   // so late answers count
-  Rule lengthen_grants = true;   // after a timeout
-  Rule shares_need_room = true;  // a full primary refuses a share that adds data
-  Rule fetch_outlines = true;    // a transaction fetches no value that it does not need,
-  Rule fetch_values = true;      // and each that one of its commands needs
+  Rule keep_grant_tally = true;    // a question that is asked again keeps its round,
+  Rule keep_base_tally = true;     // so late answers count
+  Rule lengthen_grants = true;     // after a timeout
+  Rule shares_need_room = true;    // a full primary refuses a share that adds data
+  Rule fetch_outlines = true;      // a transaction fetches no value that it does not need,
+  Rule fetch_values = true;        // and each that one of its commands needs
+  Rule fetch_on_demand = true;     // a script that reads an outline runs again with the value
+  Rule lengthen_attempts = true;   // a transaction that was too slow gets more time
+  Rule await_busy_primary = true;  // a large part is not given up after a short silence
+  Rule widen_scans = true;         // a scan that finds little reads more vnodes in each step
 
   // Flushes and swaps (tests/sim/one_moment_test.cc).
   Rule hold_writes = true;     // primaries name no write between a flush's hold and its watermark
