@@ -5,7 +5,7 @@
 // A primary queues operations for cached records, which stay pinned as long as somebody has or
 // wants them; a coordinator queues transactions (coordinator/group_queue.h). `kKeys` is the member
 // of an item that has its keys, each once. Items also have a `number`, 0 at first, and a
-// `deadline_ms`.
+// `deadline_ms`, which only ForWaiting may change while they wait.
 //
 // Guarded as its owner is.
 #ifndef KINDRED_PRIMARY_KEY_QUEUES_H_
@@ -23,6 +23,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/btree_map.h"
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
 #include "absl/container/inlined_vector.h"
@@ -152,28 +153,24 @@ class KeyQueues {
   void ForWaiting(Key key, const Visit& visit) {
     const auto found = queues_.find(key);
     if (found == queues_.end()) return;
-    for (const auto& each : found->second->waiting) visit(*each);
+    for (const auto& each : found->second->waiting) {
+      const Due before = DueOf(each);
+      visit(*each);
+      if (DueOf(each) == before) continue;
+      by_deadline_.erase(before);
+      by_deadline_.emplace(DueOf(each), each);
+    }
   }
 
   // Those that still wait and whose time is over, in the order in which they came.
   std::vector<ItemPtr> TakeLate(uint64_t now_ms) {
     std::vector<ItemPtr> late;
-    if (now_ms < due_ms_) return late;
-    due_ms_ = UINT64_MAX;
-    for (const auto& each : queues_) {
-      std::erase_if(each.second->waiting, [&](const ItemPtr& item) {
-        const bool is_late = item->deadline_ms <= now_ms;
-        if (is_late) late.push_back(item);
-        if (!is_late) due_ms_ = std::min(due_ms_, item->deadline_ms);
-        return is_late;
-      });
+    for (const auto& [due, item] : by_deadline_) {
+      if (due.first > now_ms) break;
+      late.push_back(item);
     }
-    // An item with several keys was in several queues.
     std::ranges::sort(late, {}, [](const ItemPtr& item) { return item->number; });
-    late.erase(std::unique(late.begin(), late.end()), late.end());
-    for (const ItemPtr& item : late) {
-      for (Key key : KeysOf(item)) Look(Of(key));
-    }
+    for (const ItemPtr& item : late) Remove(item);
     return late;
   }
 
@@ -183,13 +180,7 @@ class KeyQueues {
     std::vector<ItemPtr> taken;
     if (const auto found = queues_.find(key); found != queues_.end())
       std::ranges::copy_if(found->second->waiting, std::back_inserter(taken), leaves);
-    for (const ItemPtr& item : taken) {
-      for (Key its : KeysOf(item)) {
-        Queue& queue = Of(its);
-        queue.waiting.erase(std::ranges::find(queue.waiting, item));
-        Look(queue);
-      }
-    }
+    for (const ItemPtr& item : taken) Remove(item);
     return taken;
   }
 
@@ -203,6 +194,9 @@ class KeyQueues {
     bool is_listed = false;      // in to_look_
   };
 
+  using Due = std::pair<uint64_t, uint64_t>;
+
+  static Due DueOf(const ItemPtr& item) { return {item->deadline_ms, item->number}; }
   static const auto& KeysOf(const ItemPtr& item) { return (*item).*kKeys; }
 
   static bool IsClaimed([[maybe_unused]] Key key) {
@@ -228,12 +222,26 @@ class KeyQueues {
   void Place(const ItemPtr& item, bool first) {
     CHECK(!KeysOf(item).empty());
     if (item->number == 0) item->number = ++last_number_;
-    due_ms_ = std::min(due_ms_, item->deadline_ms);
+    by_deadline_.emplace_hint(by_deadline_.end(), DueOf(item), item);
     for (Key key : KeysOf(item)) {
       Queue& queue = Of(key);
       first ? queue.waiting.push_front(item) : queue.waiting.push_back(item);
       Look(queue);
     }
+  }
+
+  void Remove(const ItemPtr& item) {
+    ForgetDeadline(item);
+    for (Key key : KeysOf(item)) {
+      Queue& queue = Of(key);
+      queue.waiting.erase(std::ranges::find(queue.waiting, item));
+      Look(queue);
+    }
+  }
+
+  void ForgetDeadline(const ItemPtr& item) {
+    const size_t erased = by_deadline_.erase(DueOf(item));
+    CHECK(erased == 1);
   }
 
   // It is the first for all of its keys, and these are free or the holder's.
@@ -246,6 +254,7 @@ class KeyQueues {
   }
 
   void Give(const ItemPtr& item, uint64_t holder) {
+    ForgetDeadline(item);
     for (Key key : KeysOf(item)) {
       Queue& queue = Of(key);
       CHECK(queue.holder == 0 || queue.holder == holder);
@@ -260,8 +269,8 @@ class KeyQueues {
   uint64_t last_number_ = 0;
   uint64_t last_holder_ = 0;
   absl::flat_hash_map<Key, std::unique_ptr<Queue>> queues_;
-  std::vector<Queue*> to_look_;   // whose first may be able to begin, or that have nobody any more
-  uint64_t due_ms_ = UINT64_MAX;  // none of all that wait has to go sooner
+  std::vector<Queue*> to_look_;  // whose first may be able to begin, or that have nobody any more
+  absl::btree_map<Due, ItemPtr> by_deadline_;  // all that wait
 };
 
 }  // namespace kindred

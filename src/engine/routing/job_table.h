@@ -20,6 +20,8 @@ namespace kindred {
 template <typename Entry>
 class JobTable {
  public:
+  static constexpr size_t kSliceEntriesMax = 1024;
+
   explicit JobTable(JobIds& ids) : ids_(ids) {}
 
   // Makes an Entry(id, args...), which stays where it is.
@@ -49,6 +51,22 @@ class JobTable {
     return std::move(taken.mapped());
   }
 
+  // For a tick, which must not take longer the more jobs there are: visits the next slice of a pass
+  // over all entries. Those that are added during a pass belong to the next one. `visit` adds and
+  // takes none.
+  void ForNextSlice(const auto& visit) {
+    if (entries_.empty()) return;
+    if (next_id_ == 0) last_id_ = entries_.rbegin()->first;
+    auto each = entries_.lower_bound(std::exchange(next_id_, 0));
+    for (size_t count = 0; each != entries_.end() && each->first <= last_id_; ++each) {
+      if (++count > kSliceEntriesMax) {
+        next_id_ = each->first;
+        return;
+      }
+      visit(each->first, *each->second);
+    }
+  }
+
   size_t size() const { return entries_.size(); }
   auto begin() const { return entries_.begin(); }
   auto end() const { return entries_.end(); }
@@ -56,6 +74,8 @@ class JobTable {
  private:
   JobIds& ids_;
   absl::btree_map<uint64_t, std::unique_ptr<Entry>> entries_;
+  uint64_t next_id_ = 0;  // of the pass that is under way; 0: none is
+  uint64_t last_id_ = 0;
 };
 
 }  // namespace kindred

@@ -404,9 +404,9 @@ void KeyReader::OnLinkDown(Peer peer, const Turn& turn) {
 
 void KeyReader::OnTick(const Turn& turn) {
   std::vector<uint64_t> ids;
-  for (const auto& [id, reading] : readings_) {
-    if (reading->awaits != Awaits::kPrimary) ids.push_back(id);
-  }
+  readings_.ForNextSlice([&ids](uint64_t id, const Reading& reading) {
+    if (reading.awaits != Awaits::kPrimary) ids.push_back(id);
+  });
   for (uint64_t id : ids) {
     if (Reading* reading = readings_.Find(id)) Tick(*reading, turn);
   }

@@ -80,7 +80,8 @@ bool Router::HasFallenSilent(Peer target, uint64_t sent_ms, bool may_retry, cons
 bool Router::HasFallenSilent(const Route& route, const Turn& turn) {
   return HasFallenSilent(route.target, route.sent_ms, route.if_unknown != IfUnknown::kNoRetry,
                          turn) &&
-         (!turn.view->alive(route.target) || !MayTakeLong(*route.job.commands));
+         (!turn.view->alive(route.target) || !MayTakeLong(*route.job.commands) ||
+          Sabotaged(parts_.settings.rules.await_busy_primary));
 }
 
 // The next replica gets the read as well, unless there is none yet.
@@ -147,21 +148,21 @@ void Router::OnLinkDown(Peer peer, const Turn& turn) {
 void Router::OnTick(const Turn& turn) {
   std::vector<uint64_t> ended, late, silent;
   const uint64_t over_ms = turn.now_ms - parts_.timeout_extension.MoreMs(turn.now_ms);
-  for (const auto& [id, route] : routes_) {
-    const Job& job = route->job;
-    const bool is_awaited = route->place == JobPlace::kForwarded && !route->is_for_peer;
+  routes_.ForNextSlice([&](uint64_t id, const Route& route) {
+    const Job& job = route.job;
+    const bool is_awaited = route.place == JobPlace::kForwarded && !route.is_for_peer;
     // This node's primary has given it more time, for a long command.
-    const bool is_extended = route->place == JobPlace::kHere && job.connection != 0 &&
+    const bool is_extended = route.place == JobPlace::kHere && job.connection != 0 &&
                              job.deadline_ms + parts_.settings.hedge_ms_max <= over_ms;
-    if (is_extended ? !timeouts_.MayGoOn(job, route->job.how.writes, turn)
-                    : timeouts_.IsToEnd(job, route->job.how.writes, turn)) {
+    if (is_extended ? !timeouts_.MayGoOn(job, route.job.how.writes, turn)
+                    : timeouts_.IsToEnd(job, route.job.how.writes, turn)) {
       ended.push_back(id);
-    } else if (route->place != JobPlace::kHere && job.deadline_ms <= over_ms) {
+    } else if (route.place != JobPlace::kHere && job.deadline_ms <= over_ms) {
       late.push_back(id);
-    } else if (is_awaited && HasFallenSilent(*route, turn)) {
+    } else if (is_awaited && HasFallenSilent(route, turn)) {
       silent.push_back(id);
     }
-  }
+  });
   for (uint64_t id : silent) {
     if (Route* route = routes_.Find(id)) OnSilence(*route, turn);
   }
