@@ -107,7 +107,8 @@ class Keyspace {
     std::string until;                    // how far this step asks for it,
     std::string known;                    // and how far the shortest page reaches
     std::map<std::string, Record> items;  // what the pages tell
-    std::string vnodes;                   // that this step is about: see ScanAsk
+    std::map<Peer, std::string> vnodes;   // that this step asks each for: see ScanAsk
+    uint32_t vnodes_min = 1;              // of a step; it grows while pages stay short
     std::vector<std::string> keys;
     size_t key_bytes = 0;
     size_t reply_bytes_max = kNoReplyLimit;

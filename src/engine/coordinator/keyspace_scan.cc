@@ -26,6 +26,8 @@ constexpr uint64_t kScanMs = 10;  // so long a SCAN looks for as many keys as it
 constexpr size_t kBulkOverheadBytes = 6;  // of a key in a reply, at least
 constexpr uint32_t kSample = 64;          // so many keys RANDOMKEY draws from, if it can
 
+constexpr uint32_t kWidenedVnodesMax = 128;
+
 // A cursor is a place: the slot and, below it, the 32 bits of the place hash.
 constexpr uint64_t CursorAt(uint64_t slot) { return slot << 32; }
 
@@ -76,6 +78,18 @@ const ReplicaSet& ReplicasToScan(const ClusterView& view, uint32_t vnode, bool i
   return site != nullptr ? *site : view.ReplicasOf(vnode);
 }
 
+// Live ones first. There may be too few.
+PeerList PickReplicas(const ReplicaSet& replicas, uint32_t need, const ClusterView& view) {
+  PeerList picked;
+  for (const bool alive : {true, false}) {
+    for (Peer peer : replicas) {
+      const bool fits = replicas.Counts(peer) && view.link_up(peer) && view.alive(peer) == alive;
+      if (fits && picked.size() < need) picked.push_back(peer);
+    }
+  }
+  return picked;
+}
+
 }  // namespace
 
 bool Keyspace::ReadArguments(const Request& request, Job* job) {
@@ -124,9 +138,9 @@ bool Keyspace::ReadArguments(const Request& request, Job* job) {
   return true;
 }
 
-// Whom to ask, and how far the same can be asked: the range of neighbouring slots that all of them
-// hold. On the cluster port it reaches across the vnodes of other primaries, which are skipped.
-// False if too few can be reached.
+// Whom to ask for which vnodes. The range has `vnodes_min` of them, and goes on as far as the same
+// nodes can be asked. On the cluster port it reaches across the vnodes of other primaries, which
+// are skipped. False if too few can be reached.
 bool Keyspace::PickRange(Job& job, const Turn& turn) {
   const ClusterView& view = *turn.view;
   const uint32_t vnodes = view.topology().vnode_count();
@@ -145,26 +159,29 @@ bool Keyspace::PickRange(Job& job, const Turn& turn) {
     return job.level.IsLocal() ? 1 : std::min(job.level.Of(set.n()), set.Majority());
   };
   job.need = need_of(replicas);
-  for (const bool alive : {true, false}) {
-    for (Peer peer : replicas) {
-      const bool fits = replicas.Counts(peer) && view.link_up(peer) && view.alive(peer) == alive;
-      if (fits && job.open.size() < job.need) job.open.insert(peer);
+  PeerList asked = PickReplicas(replicas, job.need, view);
+  if (asked.size() < job.need) return false;
+  job.vnodes.clear();
+  for (uint32_t count = 0; vnode < vnodes; ++vnode) {
+    if (!ours(vnode)) continue;
+    const ReplicaSet& its = ReplicasToScan(view, vnode, job.is_local);
+    if (need_of(its) != job.need) break;
+    if (!std::ranges::all_of(asked, [&](Peer peer) { return its.Counts(peer); })) {
+      asked = PickReplicas(its, job.need, view);
+      if (count >= job.vnodes_min || asked.size() < job.need) break;
+    }
+    ++count;
+    for (Peer peer : asked) {
+      std::string& bits = job.vnodes.try_emplace(peer, (vnodes + 7) / 8, '\0').first->second;
+      bits[vnode / 8] = static_cast<char>(bits[vnode / 8] | 1 << (vnode % 8));
     }
   }
-  const auto all_hold = [&](uint32_t other) {
-    const ReplicaSet& its = ReplicasToScan(view, other, job.is_local);
-    return need_of(its) == job.need &&
-           std::ranges::all_of(job.open, [&](Peer peer) { return its.Counts(peer); });
-  };
-  job.vnodes.assign(job.cluster_face ? (vnodes + 7) / 8 : 0, '\0');
-  for (const uint32_t first = vnode; vnode < vnodes; ++vnode) {
-    if (!ours(vnode)) continue;
-    if (vnode != first && !all_hold(vnode)) break;
-    if (job.cluster_face)
-      job.vnodes[vnode / 8] = static_cast<char>(job.vnodes[vnode / 8] | 1 << (vnode % 8));
+  for (auto& [peer, bits] : job.vnodes) {
+    job.open.insert(peer);
+    if (!job.cluster_face && job.vnodes.size() == job.need) bits.clear();
   }
   job.until = std::min(end_of(vnode - 1), job.end);
-  return job.open.size() == job.need;
+  return true;
 }
 
 void Keyspace::Scan(Job& job, const Turn& turn) {
@@ -179,8 +196,8 @@ void Keyspace::Scan(Job& job, const Turn& turn) {
   if (job.open.empty()) return FinishScan(job, turn);
   job.known = job.until;
   ScanAsk ask{job.step, job.db, job.from, job.until, job.page_entries};
-  ask.vnodes = job.vnodes;
   for (Peer peer : job.open) {
+    ask.vnodes = job.vnodes[peer];
     if (peer == kSelf) {
       OnScanAsk(kOwnJob, ask, turn);
     } else {
@@ -265,7 +282,7 @@ void Keyspace::OnScanTell(Peer from, ScanTell tell, const Turn& turn) {
   if (job == nullptr) return;
   for (ScanTell::Item& item : tell.items) {
     const uint16_t slot = ByteReader(item.key).U16() % kSlots;
-    if (!HasVnode(job->vnodes, turn.topology().VnodeOf(slot))) continue;
+    if (!HasVnode(job->vnodes[from], turn.topology().VnodeOf(slot))) continue;
     Record& record = job->items[item.key];
     record = record.empty() ? std::move(item.record) : Merge(record, item.record);
   }
@@ -275,6 +292,13 @@ void Keyspace::OnScanTell(Peer from, ScanTell tell, const Turn& turn) {
 
 void Keyspace::GoOnWithScan(Job& job, const Turn& turn) {
   job.looked_at += job.known == job.until ? job.items.size() : job.page_entries;
+  // With more nodes than replicas, few neighbouring vnodes have the same ones.
+  if (job.known != job.until) {
+    job.vnodes_min = 1;
+  } else if (2 * job.items.size() < job.page_entries &&
+             !Sabotaged(parts_.settings.rules.widen_scans)) {
+    job.vnodes_min = std::min(2 * job.vnodes_min, kWidenedVnodesMax);
+  }
   job.page_entries = std::max(job.page_entries, std::min(2 * job.page_entries, kPageEntries));
   job.from = TakeKeys(job, turn);
   const bool random = job.what == Job::What::kRandom;
