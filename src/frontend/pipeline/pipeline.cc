@@ -199,9 +199,12 @@ void Pipeline::TakeReplies(uint64_t id, std::span<std::string_view> replies, uin
   }
   if (!kept.is_transaction) return End(id, replies.front(), {}, after, now_ms);
   kept.after = after;
-  kept.replies.assign(replies.begin(), replies.end());
-  for (const auto& [place, command] : kept.messages)
-    kept.replies.emplace(kept.replies.begin() + static_cast<std::ptrdiff_t>(place));
+  auto next = replies.begin();
+  for (const auto& [place, command] : kept.messages) {
+    while (kept.replies.size() < place) kept.replies.emplace_back(*next++);
+    kept.replies.emplace_back();
+  }
+  kept.replies.insert(kept.replies.end(), next, replies.end());
   kept.open_messages = kept.messages.size() + 1;  // so that it outlives the loop
   for (const auto& [place, command] : kept.messages) {
     std::string reply;

@@ -63,6 +63,8 @@ Admission::Ticket Session::TicketOfExec() {
       all.weight += one.weight;
     }
   }
+  // Each watched key is checked at its primary.
+  if (all.weight > 0) all.weight += transaction_->watches.size() / 2;
   return all;
 }
 
