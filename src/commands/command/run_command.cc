@@ -93,6 +93,10 @@ void RunCommand(const CommandRow& row, Args args, KeyDrafts keys, const Call& ca
   RunOnKey(row, args, *keys.front(), call, false, reply);
 }
 
+bool NeedsValue(const CommandRow& row, Args args, size_t i) {
+  return (row.flags & kFlagNoValue) == 0 && (KeyUseOf(row, args, i) & kKeyOverwrite) == 0;
+}
+
 void ReadKey(const CommandRow& row, const ValueView* value, Args args, const Call& call,
              ReplyWriter& reply) {
   const uint64_t misses = call.events == nullptr ? 0 : call.lookups->misses;

@@ -15,6 +15,9 @@ using KeyDrafts = std::span<Draft* const>;
 void RunCommand(const CommandRow& row, Args args, KeyDrafts keys, const Call& call,
                 ReplyWriter& reply);
 
+// Its reply or effect may depend on more of its i-th key than existence, type and expiry.
+bool NeedsValue(const CommandRow& row, Args args, size_t i);
+
 // A command that reads one key.
 void ReadKey(const CommandRow& row, const ValueView* value, Args args, const Call& call,
              ReplyWriter& reply);

@@ -91,6 +91,9 @@ struct ScriptContext {
   std::function<KeyDraft(std::string_view key, uint8_t db)> discover;
   // What such a key is guessed to hold. Null: nothing.
   Guesser guess;
+  // Records that have come without their values. To a command that needs one, the key is not given.
+  // Null: there are none.
+  std::function<bool(const Record&)> is_outline;
 
   ScriptWants wants;
   std::map<ScriptWants::Key, Draft> guesses;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "command/handler_tools.h"
+#include "command/run_command.h"
 #include "command/unblocking.h"
 #include "fmt/format.h"
 #include "resp/errors.h"
@@ -141,7 +142,7 @@ void ScriptRun::RunOnKeys(const CommandRow& row, Args args, ReplyWriter& reply) 
   std::vector<KeyDraft> keys;  // only where the keyspace has to follow them
   for (size_t i = 0; i < range.count; ++i) {
     const uint8_t db = StoredDbOfKey(row, args, i, call_.db, call_.databases());
-    const KeyDraft key = DraftOf(args[range.At(i)], db);
+    const KeyDraft key = DraftOf(args[range.At(i)], db, NeedsValue(row, args, i));
     TraceKey(row, args[range.At(i)], db);
     drafts.push_back(key.draft);
     if (keyspace_.has_value()) keys.push_back(key);
@@ -174,16 +175,19 @@ void ScriptRun::Move(Args args, ReplyWriter& reply) {
   reply.Raw(moved);
 }
 
-KeyDraft ScriptRun::DraftOf(std::string_view key, uint8_t db) {
+KeyDraft ScriptRun::DraftOf(std::string_view key, uint8_t db, bool needs_value) {
   const KeyView view(key, db);
   const auto found =
       std::ranges::lower_bound(drafts_, view, {}, [](const auto& each) { return each.first; });
-  if (found != drafts_.end() && found->first == view)
-    return {found->first.first, db, found->second};
-  if (context().discover != nullptr) {
-    if (const KeyDraft discovered = context().discover(key, db); discovered.draft != nullptr)
-      return discovered;
+  KeyDraft given;
+  if (found != drafts_.end() && found->first == view) {
+    given = {found->first.first, db, found->second};
+  } else if (context().discover != nullptr) {
+    given = context().discover(key, db);
   }
+  const bool may_lack_value = needs_value && context().is_outline != nullptr;
+  if (given.draft != nullptr && !(may_lack_value && context().is_outline(given.draft->record())))
+    return given;
   // Past a limit the call will be refused, and all further keys share one draft.
   const bool is_too_large = wanted_.size() > kScriptKeysMax || wanted_bytes_ > kScriptKeyBytesMax;
   const KeyDraft guess = context().Guess(is_too_large ? "" : key, db, call_.now_ms);

@@ -62,7 +62,7 @@ class ScriptRun {
   void TraceKey(const CommandRow& row, std::string_view key, uint8_t db);
   void RunOnKeys(const CommandRow& row, Args args, ReplyWriter& reply);
   void Move(Args args, ReplyWriter& reply);
-  KeyDraft DraftOf(std::string_view key, uint8_t db);
+  KeyDraft DraftOf(std::string_view key, uint8_t db, bool needs_value = true);
 
   // --- commands without keys (script_run_keyless.cc); false: it is not one of these
   void RunKeyless(const CommandRow& row, Args args, ReplyWriter& reply);

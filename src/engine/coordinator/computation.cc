@@ -4,6 +4,7 @@
 #include <mutex>
 #include <utility>
 
+#include "absl/container/flat_hash_set.h"
 #include "primary/worker_run.h"
 #include "request/locate.h"
 #include "script/script_call.h"
@@ -67,7 +68,12 @@ void Computation::Run(const std::vector<Record>& records, const Discoverer& disc
     drafts.Add(added.record_key, added.record);
   };
   if (discoverer != nullptr) drafts.discover = discover;
+  absl::flat_hash_set<const Record*> outlines;
+  for (const size_t key : outlines_) outlines.insert(&records[key]);
+  for (const auto& run : runs_)
+    run->script.is_outline = [&outlines](const Record& each) { return outlines.contains(&each); };
   RunOn(drafts, false);
+  for (const auto& run : runs_) run->script.is_outline = nullptr;
 }
 
 void Computation::RunBeside(std::vector<Record> records, Waits& waits, Waits::Then then,

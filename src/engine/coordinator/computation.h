@@ -14,6 +14,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
@@ -47,6 +48,9 @@ class Computation : public std::enable_shared_from_this<Computation> {
   // outdated counts as missed. Those that are found at this node are added.
   using PageCopies = absl::flat_hash_map<std::string, Record>;
   void set_page_copies(PageCopies* copies) { page_copies_ = copies; }
+
+  // The keys whose records lack values that a script may need.
+  void set_outlines(std::vector<size_t> keys) { outlines_ = std::move(keys); }
 
   // On the records of the keys, in their order.
   void Run(const CachedRecords& entries);
@@ -110,6 +114,7 @@ class Computation : public std::enable_shared_from_this<Computation> {
   bool has_met_wrong_page_ = false;
   const uint64_t now_ms_;
   PageCopies* page_copies_ = nullptr;
+  std::vector<size_t> outlines_;
   Record own_page_;  // what FindPage lends
   size_t job_ = 0;   // that runs
   std::deque<Discovered> discovered_;

@@ -1,5 +1,6 @@
 #include "coordinator/group_job.h"
 
+#include "command/run_command.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
 #include "request/part.h"
@@ -36,8 +37,8 @@ bool NeedsValue(const Commands::Command& command, size_t i) {
   const CommandRow& row = *command.row;
   const Args args = command.args.args();
   if (&row == &RecordRow()) return args.size() == 2;
-  if (row.name.starts_with('_')) return true;
-  return (row.flags & kFlagNoValue) == 0 && (KeyUseOf(row, args, i) & kKeyOverwrite) == 0;
+  if (row.kind == RowKind::kScript) return false;  // It asks for those that it reads.
+  return row.name.starts_with('_') || NeedsValue(row, args, i);
 }
 
 bool NeedsRoom(const Job& job) {

@@ -2,7 +2,8 @@
 // next one reads only what has changed.
 //
 // A key is *blind* if all commands on it overwrite it. It is neither read nor checked. If none
-// needs its value, only its outline is read (request/internal_commands.h).
+// needs its value, only its outline is read (request/internal_commands.h). What a script
+// needs shows only when it runs, so large values of other nodes are *deferred* until it reads them.
 //
 // A plain value of one loop.
 #ifndef KINDRED_COORDINATOR_READ_SET_H_
@@ -14,6 +15,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "coordinator/group_job.h"
+#include "request/internal_commands.h"
 
 namespace kindred {
 
@@ -26,7 +28,11 @@ class ReadSet {
   // As unread, unless it is here already.
   void Add(const ScriptWants::Key& key, const Topology& topology);
   void MarkBlindKeys(std::span<const Job> jobs, const Rules& rules);
-  void MarkOutlines(std::span<const Job> jobs, const Rules& rules);
+  void MarkOutlines(std::span<const Job> jobs, const Rules& rules, const ClusterView& view);
+  // Of the keys from this one on, which scripts have discovered.
+  void DeferValues(size_t first, const ClusterView& view);
+  // These keys become unread if they lack their values. False: none does.
+  bool WantValues(std::span<const ScriptWants::Key> keys, const Topology& topology);
   // By key: whether it belongs to a job of which `holds` is true.
   std::vector<bool> KeysOf(std::span<const Job> jobs, absl::FunctionRef<bool(const Job&)> holds,
                            const Topology& topology);
@@ -40,7 +46,10 @@ class ReadSet {
   const std::vector<Record>& records() const { return records_; }
   bool is_unread(size_t key) const { return states_[key] == State::kUnread; }
   bool is_blind(size_t key) const { return states_[key] == State::kBlind; }
-  bool is_outline(size_t key) const { return are_outlines_[key]; }
+  Detail detail(size_t key) const { return details_[key]; }
+  bool LacksValue(size_t key) const {
+    return details_[key] == Detail::kSmallValue && MayBeOutline(records_[key]);
+  }
   // Whether a record has the versions that were read. Markers do not count.
   bool Matches(size_t key, const Record& record) const;
   // If all others are found unchanged later, the records are those of the moment when it was read.
@@ -53,7 +62,8 @@ class ReadSet {
   GroupKeys keys_;
   std::vector<Record> records_;
   std::vector<State> states_;
-  std::vector<bool> are_outlines_;
+  std::vector<Detail> details_;
+  uint32_t deferrals_left_ = 0;  // rounds of WantValues, of which the last fetches all
   std::optional<size_t> read_last_;
 };
 

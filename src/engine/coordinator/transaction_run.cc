@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <iterator>
 #include <utility>
 
 #include "absl/container/flat_hash_set.h"
@@ -89,7 +90,7 @@ void TransactionRun::Start(const Turn& turn) {
   // The events `new` and `expired` depend on what a key held.
   if ((parts_.channels.wanted_events() & (EventBit('n') | EventBit('x'))) == 0)
     reads_.MarkBlindKeys(jobs_, parts_.settings.rules);
-  reads_.MarkOutlines(jobs_, parts_.settings.rules);
+  reads_.MarkOutlines(jobs_, parts_.settings.rules, *turn.view);
   // A wide segment may queue for one key, such as that of a list.
   const auto is_contended = [&](const std::string& key) {
     return parts_.contended.Has(key, turn.now_ms);
@@ -123,9 +124,7 @@ void TransactionRun::Ask(Part::Step step, std::vector<size_t> keys, Next next, c
     plan.when_durable = decision_.is_open();
     plan.describe = [this](size_t key, Share::Key* share) { Describe(key, share); };
   } else if (turn.view->peer_version() >= kOutlinesVersion) {
-    plan.describe = [this](size_t key, Share::Key* share) {
-      share->wants_outline = reads_.is_outline(key);
-    };
+    plan.describe = [this](size_t key, Share::Key* share) { share->detail = reads_.detail(key); };
   }
   auto hear = [self = shared_from_this(), step, next, bytes_max = plan.bytes_max](
                   Votes&& votes, const Turn& then) {
@@ -255,6 +254,8 @@ void TransactionRun::Compute(const Turn& turn) {
   SLOW_CHECK(reads_.Where([this](size_t key) { return reads_.is_unread(key); }).empty());
   computed_ms_ = turn.time_ms;
   computation_ = std::make_shared<Computation>(parts_, jobs_, reads_.keys(), turn);
+  if (!Sabotaged(parts_.settings.rules.fetch_on_demand))
+    computation_->set_outlines(reads_.Where([this](size_t key) { return reads_.LacksValue(key); }));
   if (computation_->needs_worker()) {
     const auto go_on = [self = shared_from_this(), begun_ms = turn.now_ms](const Turn& then) {
       self->worker_ms_ = std::min(then.now_ms - begun_ms, kWorkerTimeoutsMax * then.timeout_ms);
@@ -320,6 +321,12 @@ bool TransactionRun::MayDiscover(const Job& job, const ScriptWants& wants) const
 
 void TransactionRun::Discover(const Turn& turn) {
   CHECK(computation_->is_void());
+  std::vector<ScriptWants::Key> wanted;
+  for (size_t i = 0; i < jobs_.size(); ++i)
+    std::ranges::copy(computation_->wants(i).keys, std::back_inserter(wanted));
+  ExtendDeadline(&terms_.deadline_ms, turn);
+  if (reads_.WantValues(wanted, turn.topology())) return Read(turn);
+  const size_t known = reads_.size();
   std::vector<Job> staying;
   std::vector<std::pair<Job::Then, JobResult>> leaving;
   for (size_t i = 0; i < jobs_.size(); ++i) {
@@ -334,7 +341,7 @@ void TransactionRun::Discover(const Turn& turn) {
     staying.push_back(std::move(jobs_[i]));
   }
   jobs_ = std::move(staying);
-  ExtendDeadline(&terms_.deadline_ms, turn);
+  reads_.DeferValues(known, *turn.view);
   ++attempt_.discoveries;
   if (jobs_.empty()) TellVerdict(false, turn);
   for (auto& [then, result] : leaving) then(std::move(result), turn);
@@ -597,7 +604,8 @@ bool TransactionRun::Dismiss(absl::FunctionRef<bool(const Job&)> leaves, const J
 // The same time would run out again under the same load. A dead node is no sign of load.
 void TransactionRun::RestartWithMoreTime(const Turn& turn) {
   const uint64_t took_ms = turn.now_ms - std::min(turn.now_ms, asked_ms_);
-  if (took_ms >= parts_.settings.doubt_ms && (restarts_ > 0 || turn.view->are_all_alive()))
+  if (took_ms >= parts_.settings.doubt_ms && (restarts_ > 0 || turn.view->are_all_alive()) &&
+      !Sabotaged(parts_.settings.rules.lengthen_attempts))
     late_ms_ = std::min(std::max(late_ms_, kTimePerLateStep * took_ms),
                         kLateTimeoutsMax * turn.timeout_ms);
   Restart(turn);

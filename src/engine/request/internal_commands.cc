@@ -24,10 +24,23 @@
 namespace kindred {
 namespace {
 
+constexpr size_t kSmallValueBytesMax = 4096;
+
+std::string OutlinePayloadOf(const Version& version) {
+  std::string head;
+  ByteWriter out(&head);
+  if (IsCollection(version.kind)) CollectionHead::Of(version).Encode(out);
+  return head;
+}
+
 void TellRecord(const Record& record, Args args, const Call&, ReplyWriter& reply) {
   std::string bytes;
   ByteWriter out(&bytes);
-  args.size() > 2 ? OutlineOf(record).Encode(out) : record.Encode(out);
+  if (args.size() == 2) {
+    record.Encode(out);
+  } else {
+    WithDetail(record, args[2] == kSmallWord ? Detail::kSmallValue : Detail::kOutline).Encode(out);
+  }
   reply.Bulk(bytes);
 }
 
@@ -208,14 +221,26 @@ const CommandRow& QueueRow() { return kRows[7]; }
 const CommandRow& ReapRow() { return kRows[8]; }
 const CommandRow& AddRow() { return kRows[9]; }
 
+bool MayBeOutline(const Record& record) {
+  return std::ranges::any_of(record.versions, [](const Version& version) {
+    return version.kind != Kind::kTombstone &&
+           version.payload.size() == OutlinePayloadOf(version).size();
+  });
+}
+
+Record WithDetail(const Record& record, Detail detail) {
+  const auto is_large = [](const Version& each) {
+    return each.payload.size() > kSmallValueBytesMax;
+  };
+  const bool is_whole =
+      detail == Detail::kValue ||
+      (detail == Detail::kSmallValue && std::ranges::none_of(record.versions, is_large));
+  return is_whole ? record : OutlineOf(record);
+}
+
 Record OutlineOf(Record record) {
   if (NeedsMerge(record)) return record;
-  for (Version& version : record.versions) {
-    std::string head;
-    ByteWriter out(&head);
-    if (IsCollection(version.kind)) CollectionHead::Of(version).Encode(out);
-    version.payload = std::move(head);
-  }
+  for (Version& version : record.versions) version.payload = OutlinePayloadOf(version);
   return record;
 }
 

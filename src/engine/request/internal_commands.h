@@ -1,6 +1,7 @@
 // Commands that only nodes give each other: no client finds them.
 //
 //   _record key [outline]  the record of the key, or its OutlineOf, as a bulk string of its bytes
+//   _record key small      the outline only if the value is large; likewise for _queue
 //   _queue key [outline]   the same, in a part that waits for others (state/decisions.h)
 //   _change key change   the bytes of a Change (value/change.h): does just that
 //   _add key change      the same, but refused at maxmemory
@@ -38,6 +39,7 @@ namespace kindred {
 // The version of the peer protocol that has `_add` and outlines.
 inline constexpr uint8_t kOutlinesVersion = 31;
 inline constexpr std::string_view kOutlineWord = "outline";
+inline constexpr std::string_view kSmallWord = "small";
 
 std::span<const CommandRow> InternalCommands();
 const CommandRow& RecordRow();
@@ -60,6 +62,13 @@ const CommandTable& NodeCommands();
 // The record without its values, unless they have to be merged to tell whether the key exists.
 // Collections keep their heads. It must never be stored.
 Record OutlineOf(Record record);
+// Also true of an empty string.
+bool MayBeOutline(const Record& record);
+
+// How much of a record is read. kSmallValue: the outline, unless the value costs less than asking
+// for it later.
+enum class Detail : uint8_t { kValue, kOutline, kSmallValue };
+Record WithDetail(const Record& record, Detail detail);
 
 // The record of a reply to _record. False if it is none, but an error.
 bool RecordOfReply(std::string_view reply, Record* record);

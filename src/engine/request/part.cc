@@ -15,7 +15,7 @@ namespace kindred {
 namespace {
 
 constexpr std::array<std::string_view, 4> kStepNames = {"read", "lock", "try-lock", "prepare"};
-constexpr uint8_t kHasSeen = 1, kNeedsRoom = 2, kWantsOutline = 4;
+constexpr uint8_t kHasSeen = 1, kNeedsRoom = 2, kWantsOutline = 4, kWantsSmallValue = 8;
 
 bool DecodeShare(ByteReader& in, Share* share) {
   const uint64_t count = in.Varint();
@@ -29,7 +29,8 @@ bool DecodeShare(ByteReader& in, Share* share) {
     if (!Change::Decode(in, &key.change)) return false;
     const uint8_t flags = in.U8();
     key.needs_room = (flags & kNeedsRoom) != 0;
-    key.wants_outline = (flags & kWantsOutline) != 0;
+    if ((flags & kWantsOutline) != 0) key.detail = Detail::kOutline;
+    if ((flags & kWantsSmallValue) != 0) key.detail = Detail::kSmallValue;
     if ((flags & kHasSeen) == 0) continue;
     WatchedState& seen = key.seen.emplace();
     if (!Context::Decode(in, &seen.seen)) return false;
@@ -51,7 +52,8 @@ std::vector<std::string> Part::Encode() const {
       out.Bytes(key.key);
       key.change.Encode(out);
       out.U8((key.seen.has_value() ? kHasSeen : 0) | (key.needs_room ? kNeedsRoom : 0) |
-             (key.wants_outline ? kWantsOutline : 0));
+             (key.detail == Detail::kOutline ? kWantsOutline : 0) |
+             (key.detail == Detail::kSmallValue ? kWantsSmallValue : 0));
       if (!key.seen.has_value()) continue;
       key.seen->seen.Encode(out);
       out.Varint(key.seen->written);
@@ -137,8 +139,8 @@ std::shared_ptr<const Commands> LocateShare(const Topology& topology, const Shar
     if (step != Part::Step::kPrepare) {
       const CommandRow& row = step == Part::Step::kLock ? QueueRow() : RecordRow();
       auto& args = words.emplace_back().second;
-      args = {row.name, key.key, kOutlineWord};
-      commands.push_back({&row, Args(args).first(each.wants_outline ? 3 : 2), key.db});
+      args = {row.name, key.key, each.detail == Detail::kOutline ? kOutlineWord : kSmallWord};
+      commands.push_back({&row, Args(args).first(each.detail == Detail::kValue ? 2 : 3), key.db});
       continue;
     }
     if (each.seen.has_value()) watches.push_back({key.key, key.db, *each.seen});

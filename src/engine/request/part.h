@@ -6,7 +6,7 @@
 //
 //   share := count:varint key*
 //   key   := record_key:bytes change flags:u8 [context written:varint existed:u8]
-//   flags := bit 0: the context follows; bit 1: needs_room; bit 2: wants_outline
+//   flags := bit 0: the context follows; bit 1: needs_room; bit 2: kOutline; bit 3: kSmallValue
 //   vote  := what:u8 group_time:varint count:varint record*
 #ifndef KINDRED_REQUEST_PART_H_
 #define KINDRED_REQUEST_PART_H_
@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "causal/watched_state.h"
+#include "request/internal_commands.h"
 #include "request/job.h"
 #include "value/change.h"
 
@@ -40,8 +41,8 @@ struct Share {
     std::optional<WatchedState> seen = {};
     Change change = {};
     // Both only from kOutlinesVersion on.
-    bool needs_room = false;     // a primary at maxmemory refuses the change
-    bool wants_outline = false;  // it is read without its value
+    bool needs_room = false;  // a primary at maxmemory refuses the change
+    Detail detail = Detail::kValue;
   };
 
   OfKeys<Key> keys;

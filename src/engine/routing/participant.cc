@@ -85,7 +85,7 @@ bool Participant::TryRead(Ballot& ballot, const Located& share, const Turn& turn
     const CachedRecord* const entry =
         deps_.own_copy.FindLeased(deps_.stripes[share.stripe], each.key, share.vnode, turn);
     if (entry == nullptr) return false;
-    vote.records.push_back(each.wants_outline ? OutlineOf(entry->record) : entry->record);
+    vote.records.push_back(WithDetail(entry->record, each.detail));
     ballot.after = std::max(ballot.after, entry->sequence);
   }
   Cast(ballot, share.index, std::move(vote), turn);
