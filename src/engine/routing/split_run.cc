@@ -14,6 +14,12 @@ namespace kindred {
 
 namespace {
 
+// The smallest window, and what a distance adds to it.
+constexpr size_t kAtOnceMin = 256;
+constexpr size_t kPartsPerRoundTripMs = 32;
+// A part has queued if it takes so much longer than the quickest.
+constexpr uint64_t kQueuedMs = 50;
+
 // The error keeps its code and its cause, but no longer says that nothing was done.
 void MakeUnknown(JobResult* refusal) {
   absl::StrReplaceAll({{"; nothing was done", "; the write may still take effect"}},
@@ -46,7 +52,7 @@ void SplitRun::GoOn(const Turn& turn) {
   if (begins_ || !then_) return;  // a part may end at once
   begins_ = true;
   if (burst_.at_ms != turn.now_ms) burst_ = {turn.now_ms, store_.last_sequence()};
-  while (next_ < keys_.count && running_ < Window()) {
+  while (next_ < keys_.count && running_ < Window(turn)) {
     if (burst_.parts == kAtOnceMax) {
       Pause(turn);
       break;
@@ -78,11 +84,23 @@ void SplitRun::Pause(const Turn& turn) {
 
 // How many parts may be on their way. The values that other nodes send must fit the client's limit
 // too, so they are taken to be large until the first replies show otherwise.
-size_t SplitRun::Window() const {
+size_t SplitRun::Window(const Turn& turn) const {
   constexpr size_t kAssumedValueBytes = size_t{1} << 20;
   constexpr size_t kMorePerReply = 8;
   const size_t trusted = reply_room_ / kAssumedValueBytes + kMorePerReply * (next_ - running_);
-  return std::clamp<size_t>(std::min(trusted, reply_room_ / largest_reply_), 1, kAtOnceMax);
+  const size_t paced =
+      kAtOnceMin + kPartsPerRoundTripMs * turn.view->longest_round_trip_ms() + growth_;
+  return std::clamp<size_t>(std::min({trusted, paced, reply_room_ / largest_reply_}), 1,
+                            kAtOnceMax);
+}
+
+void SplitRun::Pace(uint64_t took_ms) {
+  quickest_ms_ = std::min(quickest_ms_, took_ms);
+  if (took_ms < quickest_ms_ + kQueuedMs) {
+    growth_ = std::min(growth_ + 1, kAtOnceMax);
+  } else if (growth_ > 0) {
+    --growth_;
+  }
 }
 
 void SplitRun::BeginPart(size_t index, const Turn& turn) {
@@ -96,8 +114,10 @@ void SplitRun::BeginPart(size_t index, const Turn& turn) {
                      .writer = writer_,
                      .connection = connection_};
   if (auto result = runners_.own_copy.AnswerPart(part, turn)) return Add(index, *std::move(result));
-  Job::Then hear = [self = shared_from_this(), index](JobResult&& result, const Turn& then) {
+  Job::Then hear = [self = shared_from_this(), index, begun_ms = turn.now_ms](JobResult&& result,
+                                                                              const Turn& then) {
     --self->running_;
+    self->Pace(then.now_ms - std::min(then.now_ms, begun_ms));
     self->Add(index, std::move(result));
     self->GoOn(then);
   };

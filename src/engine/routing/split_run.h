@@ -1,7 +1,8 @@
 // Commands on several keys that run key by key, each for itself, like MGET and MSET of a cluster,
 // in no order. However many there are, only some are on their way at a time: that bounds their
 // memory, lets others have their turn while the disk takes what they write, and keeps them from
-// filling a key's queue if all are on the same.
+// filling a key's queue if all are on the same. The window grows while parts are quick, and shrinks
+// when they queue, as they would make busy nodes look dead.
 //
 // Kept alive by its parts; of one loop.
 #ifndef KINDRED_ROUTING_SPLIT_RUN_H_
@@ -44,7 +45,8 @@ class SplitRun : public std::enable_shared_from_this<SplitRun> {
   };
 
   void Pause(const Turn& turn);
-  size_t Window() const;
+  size_t Window(const Turn& turn) const;
+  void Pace(uint64_t took_ms);
   void BeginPart(size_t index, const Turn& turn);
   void Add(size_t index, JobResult&& result);
 
@@ -66,9 +68,11 @@ class SplitRun : public std::enable_shared_from_this<SplitRun> {
   size_t reply_room_;         // what the client's limit leaves for further values
   size_t largest_reply_ = 1;  // of a part
   Lookups lookups_;
-  size_t next_ = 0;      // the first part that has not begun
-  size_t running_ = 0;   // that have, and are not answered
-  bool begins_ = false;  // GoOn is at work
+  size_t next_ = 0;                    // the first part that has not begun
+  size_t running_ = 0;                 // that have, and are not answered
+  bool begins_ = false;                // GoOn is at work
+  size_t growth_ = 0;                  // of the window
+  uint64_t quickest_ms_ = UINT64_MAX;  // of the parts that had to wait
   Burst burst_;
   bool is_paused_ = false;
 };
