@@ -73,9 +73,11 @@ const Guarded::Item& UndecidedGroups::WriteOf(const UndecidedGroup& group,
 
 std::vector<UndecidedGroup> UndecidedGroups::All() const {
   std::vector<UndecidedGroup> all;
-  for (const auto& [key, write] : writes_) {
-    if (write.item == &write.group->items.front()) all.push_back(write.group);
-  }
+  all.reserve(by_time_.size());
+  for (const auto& [time, group] : by_time_) all.push_back(group);
+  std::ranges::stable_sort(all, {}, [](const UndecidedGroup& group) -> const std::string& {
+    return group->items.front().key;
+  });
   return all;
 }
 
