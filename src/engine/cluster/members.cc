@@ -178,6 +178,8 @@ void Members::OnMessage(Peer from, LinkId link, Install message, const Turn& tur
       {link, deps_.store.last_sequence(), Installed{message.id, deps_.cluster.view()->epoch()}});
 }
 
+bool Members::HasRoster() const { return deps_.roster.snapshot().roster->time() != 0; }
+
 void Members::OnMessage(Peer from, LinkId link, RosterAsk message, const Turn& turn) {
   if (!turn.view->IsMember(from)) return;
   turn.out->answers.push_back(

@@ -80,6 +80,8 @@ class Members {
   void AskToJoin(Peer seed, const Turn& turn);
   // A node that is alone can join others only without keys.
   uint64_t KeysHere() const;
+  // Whether users, functions or indexes have ever been defined here.
+  bool HasRoster() const;
   static constexpr char kHoldsKeys[] =
       "this node holds keys of its own, which may be their only copy: start it without join to "
       "serve them, or give another dir to join as a new node";

@@ -20,6 +20,9 @@ constexpr uint64_t kFoundingDelayMs = 3000;
 constexpr uint64_t kFoundingDelayWithMemberMs = 10000;  // it is asked again meanwhile
 // A caller that cannot be dialed back prevents a founding for so long after each call.
 constexpr uint64_t kCallHoldsMs = 10000;
+constexpr uint64_t kClusterIsKnown = UINT64_MAX;  // as called_until_ms_
+// If several nodes want to be the founder, they give way after this.
+constexpr uint64_t kFounderPrecedenceMs = 15000;
 constexpr size_t kNobodyFounds = SIZE_MAX;
 // Longer than a join may take (cluster/members_join.cc).
 constexpr uint64_t kJoinMsMax = 10000;
@@ -59,6 +62,14 @@ bool Seeker::AwaitsSeeds(const Turn& turn) const {
   return voters_.size() + 1 < list_.nodes && (needs_all || turn.now_ms < found_at_ms_);
 }
 
+// A new cluster gets its founder's roster. So a node that has one withholds its answers, which the
+// others wait for, while it proposes itself.
+bool Seeker::WantsToBeFounder(const Turn& turn) const {
+  return list_.needs_all && deps_.members.HasRoster() &&
+         (seeds_.size() + 1 < list_.nodes ||
+          turn.now_ms < found_at_ms_ + listen_ms_ + kFounderPrecedenceMs);
+}
+
 void Seeker::OnCalled(const std::string& caller_id, uint64_t now_ms) {
   if (strangers_.contains(caller_id) || Sabotaged(deps_.rules.heed_callers)) return;
   called_until_ms_ = std::max(called_until_ms_, now_ms + kCallHoldsMs);
@@ -76,7 +87,7 @@ bool Seeker::IsToFollow(Peer caller, const FoundTell& tell, const Turn& turn) {
     strangers_.insert(deps_.cluster.IdOf(caller).value_or(""));
     return false;
   }
-  called_until_ms_ = UINT64_MAX;
+  called_until_ms_ = kClusterIsKnown;
   const auto is_listed = [this](Peer peer) { return !list_.callers.contains(peer); };
   const size_t linked = 1 + static_cast<size_t>(std::ranges::count_if(seeds_, is_listed));
   // By found_at_ms_ each linked seed has had time to answer.
@@ -121,11 +132,14 @@ void Seeker::OnMessage(Peer, LinkId link, const FoundAsk& ask, const Turn& turn)
     const uint64_t is_cluster = !is_standalone_ || deps_.guard.has_given_up_any() ? 1 : 0;
     turn.out->answers.push_back(
         {link, 0, FoundTell{ask.ballot, true, 0, is_cluster, std::move(topology), {}}});
+  } else if (called_until_ms_ == kClusterIsKnown) {
+    turn.out->answers.push_back({link, 0, FoundTell{ask.ballot, true, 0, 0, "", {}}});
   } else if (MayVote(turn) && list_.nodes > 1) {
     // With a list of one this node founds alone, which would break a promise given here.
     const TopologyPaxos::Vote before = founding_->vote();
     FoundTell tell = founding_->OnAsk(ask);
     KeepVote(before);
+    if (WantsToBeFounder(turn)) return;
     turn.out->answers.push_back({link, deps_.store.last_sequence(), std::move(tell)});
     // The other proposer can finish if this node does not interrupt it.
     try_at_ms_ = std::max(try_at_ms_, turn.now_ms + kPauseMsMin + random_.Below(kPauseMsMin));
@@ -134,6 +148,10 @@ void Seeker::OnMessage(Peer, LinkId link, const FoundAsk& ask, const Turn& turn)
 
 void Seeker::OnMessage(Peer from, const FoundTell& tell, const Turn& turn) {
   if (state_ != State::kSeeking) return;
+  if (tell.is_member && tell.topology.empty()) {
+    called_until_ms_ = std::max(called_until_ms_, turn.now_ms + kCallHoldsMs);
+    return;
+  }
   if (list_.callers.contains(from)) {
     if (!IsToFollow(from, tell, turn)) return;
   } else if (!tell.is_member) {

@@ -4,7 +4,8 @@
 //
 // Seeds that have lost their disks must not found a second cluster. The remaining members keep
 // dialing their addresses, so a new node listens for such *callers* before it votes. It dials a
-// caller back, and joins its cluster if that has a member at this node's address. Only
+// caller back, and joins its cluster if that has a member at this node's address. Until then it
+// tells the other seeds to wait, with a member's FoundTell that has no topology. Only
 // SeedList::needs_all protects a cluster of which no member is heard.
 //
 // A node that is alone and holds keys is a cluster already, and never votes or joins. It resumes
@@ -102,6 +103,7 @@ class Seeker {
 
   bool MayVote(const Turn& turn) const;
   bool AwaitsSeeds(const Turn& turn) const;
+  bool WantsToBeFounder(const Turn& turn) const;
   bool IsToFollow(Peer caller, const FoundTell& tell, const Turn& turn);
   void RefuseIfForeign(const FoundTell& member, const Turn& turn);
   void TryToResume(const Turn& turn);
