@@ -1,5 +1,7 @@
 #include "cache/packed_record.h"
 
+#include <jemalloc/jemalloc.h>
+
 #include <algorithm>
 #include <cstring>
 #include <limits>
@@ -8,6 +10,8 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+
+#pragma weak dallocx  // unit tests and sanitizers have another allocator
 
 namespace kindred {
 namespace {
@@ -95,7 +99,13 @@ PackedRecord* PackedRecord::Make(const CachedRecord& entry, SharedNumbers& grant
   return packed;
 }
 
-void PackedRecord::Delete(PackedRecord* packed) { ::operator delete(packed); }
+// Bypasses jemalloc's thread cache, which would put the next record into the same place: a cache
+// that shrinks would keep all its slabs, each partly filled. The arena fills the oldest slabs
+// first.
+void PackedRecord::Delete(PackedRecord* packed) {
+  if (dallocx == nullptr) return ::operator delete(packed);
+  dallocx(packed, MALLOCX_TCACHE_NONE);
+}
 
 void PackedRecord::Open(const SharedNumbers& grants, CachedRecord* entry) const {
   entry->key_bytes.assign(key().begin(), key().end());
