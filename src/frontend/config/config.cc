@@ -372,7 +372,7 @@ Settings Config::settings(uint32_t loops) const {
   settings.hint_rate_bytes = number("hint-rate-bytes");
   settings.move_rate_bytes = number("move-rate-bytes");
   settings.scrub_ms = 1000 * number("scrub-interval");
-  settings.body_bytes_min = 2048;                       // see docs/internals/storage.md
+  settings.body_bytes_min = 1000;                       // see docs/internals/storage.md
   settings.mark_ms = fsync() == "always" ? 250 : 5000;  // each mark is a sync
   settings.suspect_after_ms = number("suspect-after-ms");
   settings.grant_ms = number("grant-ms");

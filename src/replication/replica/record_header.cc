@@ -55,12 +55,12 @@ void RecordHeader::DropUpTo(uint64_t watermark) {
   if (watermark != 0) outline_ = kindred::DropUpTo(std::move(outline_), watermark);
 }
 
-// Collections count half, so that their usual pages stay next to each other in the tables.
+// Collections count a quarter, so that their usual pages stay next to each other in the tables.
 bool IsLargeRecord(const Record& record, size_t bytes_min) {
   size_t bytes = 0;
   for (const Version& version : record.versions) {
     const bool is_paged = IsCollection(version.kind) || version.kind == Kind::kPage;
-    bytes += version.payload.size() / (is_paged ? 2 : 1);
+    bytes += version.payload.size() / (is_paged ? 4 : 1);
   }
   return bytes_min != 0 && bytes >= bytes_min;
 }
