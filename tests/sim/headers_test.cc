@@ -52,6 +52,19 @@ TEST(Headers, CrashesAndWritesDuringTheMigrationLoseNothing) {
   EXPECT_GT(crashes_midway, 10u);
 }
 
+TEST(Headers, TheMigrationWaitsWhileWritersAreThrottled) {
+  UpgradedCluster cluster(1, {});
+  TestNode& node = cluster.world().node(0);
+  cluster.Ask(0, {"set", "k", std::string(9000, 'v')});
+  node.store().set_throttled(true);
+  cluster.shared(0).cluster().Finalize();
+  cluster.Wait(5);
+  EXPECT_EQ(BodiesOf(node), 0u);
+  node.store().set_throttled(false);
+  cluster.Wait(5);
+  EXPECT_EQ(BodiesOf(node), 1u);
+}
+
 TEST(Headers, ScansFlushesAndExpiryReadNoBody) {
   WorldOptions options = Operator::Servers(3);
   options.headers = true;

@@ -41,6 +41,7 @@ void Splitter::OnTick(const Turn& turn) {
     has_begun_ = true;
   }
   if (!pages_.MayRead(turn) || deps_.disk.failed() || deps_.disk.full()) return;
+  if (deps_.store.IsThrottled()) return;  // clients would pay for the garbage that it makes
   as_of_ = deps_.store.last_sequence();
   pages_.Read({.after = as_of_, .from = from_, .entries_max = deps_.settings.frame_entries_max},
               turn);

@@ -181,6 +181,8 @@ void AddClusterMetrics(const MetricFacts& facts, Metrics& metrics) {
       .Add(facts.redundancy.moving);
   metrics.Gauge("upgrade_finalized", "Whether the upgrade to this release is finalized.")
       .Add(info.is_finalized);
+  metrics.Gauge("slots_to_migrate", "Slots whose large values are yet to be rewritten.")
+      .Add(info.slots_to_migrate);
   metrics.Gauge("filling", "Whether this node is receiving data that it is to hold.")
       .Add(info.is_filling);
   metrics.Counter("filled_keys_total", "Keys received in moves, or after a lost disk.")

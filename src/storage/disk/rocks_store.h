@@ -99,6 +99,7 @@ class RocksStore : public Store {
 
   const Reclaimer& reclaimer() const { return reclaimer_; }
   WriteThrottle& throttle() const { return commit_thread_->throttle(); }
+  bool IsThrottled() const override { return throttle().bytes_per_s() != 0; }
 
   // What it keeps in memory, and how many records were looked up there, and then on the disk.
   struct MemoryFigures {

@@ -57,6 +57,8 @@ class MemoryStore : public Store {
   void set_not_in_memory_chance(double chance) { not_in_memory_chance_ = chance; }
 
   uint64_t bodies_read() const { return bodies_read_; }
+  bool IsThrottled() const override { return is_throttled_; }
+  void set_throttled(bool is_throttled) { is_throttled_ = is_throttled; }
 
  private:
   struct Queued {
@@ -89,6 +91,7 @@ class MemoryStore : public Store {
   Random random_;
   double not_in_memory_chance_ = 0;
   uint64_t bodies_read_ = 0;
+  bool is_throttled_ = false;
 };
 
 }  // namespace kindred

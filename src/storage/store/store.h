@@ -125,6 +125,8 @@ class Store {
 
   // Much has been deleted: its space is to be free soon. Does not wait for that.
   virtual void FreeDeleted() {}
+  // Whether writers are slowed down, because compaction or reclaiming is behind.
+  virtual bool IsThrottled() const { return false; }
 
   // Checks all checksums of the next file whose number is above `after`, and is `share` modulo
   // `shares`; with I/O. Nothing: that has failed, and is reported like any read that does.
