@@ -188,12 +188,16 @@ struct Rules {
   Rule index_first = true;     // a new replica counts when its indexes are built
 
   // Wide commands (tests/sim/wide_commands_test.cc).
-  Rule keep_grant_tally = true;  // a question that is asked again keeps its round,
-  Rule keep_base_tally = true;   // so late answers count
-  Rule lengthen_grants = true;   // after a timeout
-  Rule shares_need_room = true;  // a full primary refuses a share that adds data
-  Rule fetch_outlines = true;    // a transaction fetches no value that it does not need,
-  Rule fetch_values = true;      // and each that one of its commands needs
+  Rule keep_grant_tally = true;    // a question that is asked again keeps its round,
+  Rule keep_base_tally = true;     // so late answers count
+  Rule lengthen_grants = true;     // after a timeout
+  Rule shares_need_room = true;    // a full primary refuses a share that adds data
+  Rule fetch_outlines = true;      // a transaction fetches no value that it does not need,
+  Rule fetch_values = true;        // and each that one of its commands needs
+  Rule fetch_on_demand = true;     // a script that reads an outline runs again with the value
+  Rule lengthen_attempts = true;   // a transaction that was too slow gets more time
+  Rule await_busy_primary = true;  // a large part is not given up after a short silence
+  Rule widen_scans = true;         // a scan that finds little reads more vnodes in each step
 
   // Flushes and swaps (tests/sim/one_moment_test.cc).
   Rule hold_writes = true;     // primaries name no write between a flush's hold and its watermark
@@ -203,6 +207,10 @@ struct Rules {
   Rule flush_shares = true;    // no share is prepared after a flush that is later than its decision
   Rule flush_reads = true;     // a transaction does not read on both sides of a flush
   Rule drain_for_swap = true;  // commands end before any node swaps databases
+  Rule date_new_trees = true;  // a share with a new tree has a decision, which a flush can end
+  Rule outlive_flush = true;   // a flush of one database drops no undecided write of another
+  Rule await_joiner = true;    // commands stay atomic while a joiner's links come up
+  Rule split_key_once = true;  // a command that runs key by key writes a repeated key once
 
   // A node that returns (maintenance/return_tracker.h, tests/sim/return_test.cc).
   Rule notice_isolation = true;  // it catches up after an isolation, as after a start
