@@ -80,10 +80,11 @@ void IndexStep::Update(std::span<const DbIndex> indexes, Documents& documents) {
   deps_.store.ReadColumn(Column::kSearch, [&](ColumnSnapshot& snapshot) {
     StoredIndexReader reader(snapshot);
     StoredIndexBatch batch;
+    added_rows_ = 0;
     for (const auto& [db, index] : indexes) {
       const auto its = documents.by_db.find(db);
       if (its != documents.by_db.end())
-        search::UpdateIndex(*index, its->second, reader, batch, deps_.vectors);
+        added_rows_ += search::UpdateIndex(*index, its->second, reader, batch, deps_.vectors);
     }
     batch_ = batch.Finish();
   });

@@ -51,6 +51,8 @@ class IndexStep {
   // Where IndexStored has stopped; empty: at the end.
   const std::string& next() const { return next_; }
   Batch& batch() { return batch_; }
+  // Of all indexes; negative if more were deleted.
+  int64_t added_rows() const { return added_rows_; }
 
  private:
   struct Documents {
@@ -69,6 +71,7 @@ class IndexStep {
   std::vector<Key> keys_;
   std::string next_;
   Batch batch_;
+  int64_t added_rows_ = 0;
 };
 
 }  // namespace kindred

@@ -22,6 +22,10 @@ constexpr uint64_t kStepMsMax = 50;
 constexpr size_t kGatheredKeys = 128;
 constexpr uint64_t kGatherMs = 20;
 
+// The store is asked to free the space of so many rows, once their deletion has ended.
+constexpr int64_t kFreedRowsMin = 10'000;
+constexpr uint64_t kDeletionEndsMs = 3000;
+
 constexpr uint64_t kPagesAgainMs = 100;
 constexpr size_t kRequeuedInTickMax = 16;
 constexpr size_t kLoadedVectorsMax = 64;
@@ -39,6 +43,10 @@ Indexer::Indexer(const Deps& deps)
 
 void Indexer::OnTick(const Turn& turn) {
   RequeuePostponed(turn.now_ms);
+  if (lost_rows_ >= kFreedRowsMin && turn.now_ms > shrunk_ms_ + kDeletionEndsMs) {
+    lost_rows_ = lost_rows_peak_ = 0;
+    deps_.store.FreeDeleted();
+  }
   GoOn(turn);
   const bool is_built = snapshot_ == deps_.indexes.Current() && is_built_;
   const bool is_stuck =
@@ -102,6 +110,7 @@ void Indexer::IndexMarked(const Turn& turn) {
   const auto step = NewStep(TakeMarked(), turn);
   const auto clear = [this, step](const Turn& then) {
     ClearMarks(step->keys(), then.now_ms);
+    CountRows(step->added_rows(), then.now_ms);
     End(then);
   };
   const auto commit = [this, step, clear](const Turn& then) {
@@ -147,6 +156,12 @@ void Indexer::ClearMarks(const Keys& keys, uint64_t now_ms) {
   // With nothing but writes in flight, the next step would find the same.
   was_idle_ = batch.empty() && keys.size() >= backlog_.queued;
   if (!batch.empty()) deps_.store.Commit(std::move(batch));
+}
+
+void Indexer::CountRows(int64_t added, uint64_t now_ms) {
+  lost_rows_ = std::max<int64_t>(lost_rows_ - added, 0);
+  if (lost_rows_ > lost_rows_peak_) shrunk_ms_ = now_ms;
+  lost_rows_peak_ = lost_rows_ == 0 ? 0 : std::max(lost_rows_peak_, lost_rows_);
 }
 
 // REQUIRES: no step is under way

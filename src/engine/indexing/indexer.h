@@ -55,6 +55,7 @@ class Indexer {
   void IndexMarked(const Turn& turn);
   Keys TakeMarked();
   void ClearMarks(const Keys& keys, uint64_t now_ms);
+  void CountRows(int64_t added, uint64_t now_ms);
   void CountRound();
   void RequeuePostponed(uint64_t now_ms);
 
@@ -86,6 +87,9 @@ class Indexer {
   uint64_t begun_ms_ = 0;        // of the last step
   uint64_t marked_at_ms_ = 0;    // by then marks are indexed, however few they are
   uint64_t background_at_ms_ = 0;
+  // By how many rows the indexes have shrunk since space was freed, and the most that was.
+  int64_t lost_rows_ = 0, lost_rows_peak_ = 0;
+  uint64_t shrunk_ms_ = 0;  // when it reached that
   size_t step_keys_;
   std::map<uint64_t, size_t> build_keys_;  // the same for the build of each index
   uint32_t next_stripe_ = 0;

@@ -39,6 +39,8 @@ class TopRows final : public Collector {
   TopRows(Ordering ordering, size_t width) : ordering_(std::move(ordering)), width_(width) {}
 
   void Add(const Row& row, Deadline& deadline) override;
+  // For rows that are known not to be kept.
+  void AddToTotal(uint64_t rows) { total_ += rows; }
   void Write(ByteWriter& out) const override;
   void Merge(ByteReader& in) override;
   uint64_t total() const override { return total_; }

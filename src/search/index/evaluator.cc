@@ -7,6 +7,7 @@
 #include <span>
 #include <utility>
 
+#include "index/document_counts.h"
 #include "vectors/distance.h"
 
 namespace kindred::search {
@@ -40,6 +41,7 @@ Evaluator::Evaluator(const IndexDefinition& index, const Query& query, const Ind
       deadline_(view.is_late),
       keys_(index.data_id()),
       postings_(index, view.reader, deadline_),
+      candidates_({index, view.reader, postings_, vectors_, deadline_}),
       distances_(query.vectors.size()) {
   for (const VectorClause& clause : query.vectors)
     vectors_.emplace_back(index, clause, view, deadline_);
@@ -53,6 +55,7 @@ Evaluator::Evaluator(const IndexDefinition& index, const Query& query, const Ind
 void Evaluator::MoveTo(std::string_view key, const Analysis* marked) {
   key_ = key;
   analysis_ = marked;
+  is_candidate_ = false;
   has_row_ = marked != nullptr;
   if (has_row_) row_.Read(marked->row, view_.now_ms);
   std::ranges::fill(distances_, std::nullopt);
@@ -60,10 +63,10 @@ void Evaluator::MoveTo(std::string_view key, const Analysis* marked) {
 
 bool Evaluator::MoveToIndexed(std::string_view key, const Lifetime& posted,
                               std::string_view row_bytes) {
-  if (!view_.accepts(key) || marked_.contains(key)) return false;
+  if (!view_.accepts(key) || (!marked_.empty() && marked_.contains(key))) return false;
   MoveTo(key);
   has_row_ = !row_bytes.empty();
-  if (has_row_) row_.Read(row_bytes, view_.now_ms);
+  if (has_row_) row_.Read(StoredRow::Decode(index_, row_bytes).row, view_.now_ms);
   return IsVisible(posted) || IsVisible(row().lifetime());
 }
 
@@ -72,9 +75,18 @@ IndexRow& Evaluator::row() {
   // A vector set may be ahead of the snapshot. The row then has an error, and matches nothing.
   if (!view_.reader.Get(keys_.Row(key_), &row_bytes_)) row_bytes_.clear();
   deadline_.SpendBytes(row_bytes_.size());
-  row_.Read(row_bytes_, view_.now_ms);
+  row_.Read(StoredRow::Decode(index_, row_bytes_).row, view_.now_ms);
   has_row_ = true;
   return row_;
+}
+
+std::optional<std::string_view> Evaluator::ValueOf(size_t field) {
+  if (is_candidate_ && !has_row_ && HasColumn(index_, field)) {
+    const std::string_view cell = candidates_.CellOf(field);
+    if (cell.empty()) return std::nullopt;
+    if (const std::optional<std::string_view> value = ValueOfCell(cell)) return value;
+  }
+  return row().ValueOf(field);
 }
 
 std::optional<double> Evaluator::DistanceTo(size_t clause) {
@@ -88,14 +100,18 @@ std::optional<double> Evaluator::DistanceTo(size_t clause) {
                                     analysis_->vectors.at(wanted.field));
 }
 
-std::optional<double> Evaluator::Test(const Condition& condition,
+std::optional<double> Evaluator::Test(IndexRow& tested, const Condition& condition,
                                       const WordStatistics* statistics) {
   const auto distance_to = [this](size_t clause) { return DistanceTo(clause); };
-  return Matcher(index_, query_, row(), distance_to, deadline_, statistics).Score(condition);
+  return Matcher(index_, query_, tested, distance_to, deadline_, statistics).Score(condition);
 }
 
 double Evaluator::Score() {
-  return FinalScore(statistics_ ? Test(query_.filter, &*statistics_).value_or(0) : 0);
+  if (!statistics_) return FinalScore(0);
+  IndexRow* const partial =
+      is_candidate_ && !query_.scoring.needs_row() ? candidates_.RowToScore() : nullptr;
+  if (partial == nullptr) return FinalScore(Test(query_.filter, &*statistics_).value_or(0));
+  return FinalScore(Test(*partial, candidates_.scored(), &*statistics_).value_or(0));
 }
 
 double Evaluator::FinalScore(double sum) {
@@ -104,14 +120,27 @@ double Evaluator::FinalScore(double sum) {
   return Matcher(index_, query_, whole, distance_to, deadline_).FinalScore(sum);
 }
 
+bool Evaluator::PassesUndecided() {
+  if (candidates_.undecided().empty()) return true;
+  IndexRow* const partial = candidates_.RowToDecide();
+  if (partial == nullptr) return PassesFilter();
+  return std::ranges::all_of(candidates_.undecided(), [&](const Condition* condition) {
+    return Test(*partial, *condition).has_value();
+  });
+}
+
 double Evaluator::CountDocumentsWith(const Condition& word) {
   double count = 0;
-  KeySet seen;
-  const bool may_repeat = postings_.MayRepeat(word);
-  postings_.Read(word, [&](std::string_view key, const Lifetime&) {
-    if (!marked_.contains(key) && (!may_repeat || seen.Insert(key))) ++count;
-    return true;
-  });
+  if (index_.is_legacy()) {
+    KeySet seen;
+    const bool may_repeat = postings_.MayRepeat(word);
+    postings_.Read(word, [&](std::string_view key, const Lifetime&) {
+      if (!marked_.contains(key) && (!may_repeat || seen.Insert(key))) ++count;
+      return true;
+    });
+  } else {
+    count = candidates_.CountWith(word, marked_numbers_);
+  }
   for (const auto& [key, analysis] : marked_) {
     MoveTo(key, &analysis);
     if (Test(word)) ++count;
@@ -121,11 +150,13 @@ double Evaluator::CountDocumentsWith(const Condition& word) {
 
 void Evaluator::PrepareScores() {
   if (query_.words == 0) return;
+  if (!index_.is_legacy()) candidates_.PrepareScores(query_.filter);
   IndexTotals totals = IndexTotals::Load(keys_, view_.reader);
   for (const KeyedDocument& keyed : view_.marked) {
     MoveTo(keyed.key);
     totals.words -= row().words();
     totals.rows -= row_bytes_.empty() ? 0 : 1;
+    if (!row_bytes_.empty()) marked_numbers_.Add(StoredRow::Decode(index_, row_bytes_).number);
     const Analysis& analysis = marked_[keyed.key];
     MoveTo(keyed.key, &analysis);
     totals.words += row().words();
@@ -166,7 +197,32 @@ bool Evaluator::ForEachIndexed(bool reads_rows, uint64_t rows_max, Visit visit) 
   return rows_max > 0;
 }
 
+void Evaluator::ForEachInList(uint16_t list, Visit visit) {
+  const auto consider = [&](std::string_view key, const Lifetime& lifetime) {
+    if (MoveToIndexed(key, lifetime)) visit();
+    return true;
+  };
+  if (index_.is_legacy()) {
+    postings_.ReadList(list, consider);
+  } else {
+    candidates_.ForEachInList(list,
+                              [&](const DocumentCell& cell) { consider(cell.key, cell.lifetime); });
+  }
+}
+
+void Evaluator::ForEachNumberedMatch(Visit visit) {
+  candidates_.ForEach(query_.filter, [&](const DocumentCell& cell) {
+    if (!MoveToIndexed(cell.key, cell.lifetime)) return;
+    is_candidate_ = IsVisible(cell.lifetime);
+    if (is_candidate_ ? PassesUndecided() : PassesFilter()) visit();
+  });
+}
+
 void Evaluator::ForEachIndexedMatch(bool reads_rows, Visit visit) {
+  // Rows and vectors are found by key in both formats.
+  const bool goes_by_keys =
+      (reads_rows && query_.filter.is_everything()) || query_.filter.kind == Condition::Kind::kNear;
+  if (!index_.is_legacy() && !goes_by_keys) return ForEachNumberedMatch(visit);
   const Plan plan = Planner(postings_).MakePlan(query_.filter);
   if (!plan.source) {
     const bool takes_all = query_.filter.is_everything();
@@ -249,16 +305,19 @@ void Evaluator::ForEachFailure(Visit visit) {
   ForEachMarked([&] {
     if (!row().error().empty()) visit();
   });
-  postings_.ReadList(kFailureList, [&](std::string_view key, const Lifetime& lifetime) {
-    if (MoveToIndexed(key, lifetime)) visit();
-    return true;
-  });
+  ForEachInList(kFailureList, visit);
 }
 
 uint64_t Evaluator::CountDocuments(uint64_t rows_max) {
   uint64_t count = 0;
-  if (!ForEachIndexed(/*reads_rows=*/false, rows_max, [&] { ++count; }))
-    count = count * IndexTotals::Load(keys_, view_.reader).rows / rows_max;
+  if (index_.is_legacy()) {
+    if (!ForEachIndexed(/*reads_rows=*/false, rows_max, [&] { ++count; }))
+      count = count * IndexTotals::Load(keys_, view_.reader).rows / rows_max;
+  } else if (const std::optional<uint64_t> counted = CountBySlots(index_, view_, deadline_)) {
+    count = *counted;
+  } else {
+    ForEachInList(kKeyList, [&] { ++count; });
+  }
   ForEachMarked([&] { count += row().error().empty() ? 1 : 0; });
   return count;
 }

@@ -14,6 +14,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/functional/function_ref.h"
+#include "index/candidates.h"
 #include "index/planner.h"
 #include "index/vector_search.h"
 #include "query/matcher.h"
@@ -34,13 +35,14 @@ class Evaluator {
   void ForEachMatch(bool reads_rows, Visit visit);
   // The documents that could not be indexed.
   void ForEachFailure(Visit visit);
-  // Regardless of the query. If the node has more rows than `rows_max`, it extrapolates.
+  // Regardless of the query. If a keyed index has more rows than `rows_max`, it extrapolates.
   uint64_t CountDocuments(uint64_t rows_max);
 
   // Of the document that is being visited.
   std::string_view key() const { return key_; }
   IndexRow& row();
-  std::optional<std::string_view> ValueOf(size_t field) { return row().ValueOf(field); }
+  // It seldom needs the row if the field HasColumn.
+  std::optional<std::string_view> ValueOf(size_t field);
   double Score();
   std::optional<double> DistanceTo(size_t clause);
 
@@ -56,8 +58,13 @@ class Evaluator {
     return lifetime.IsVisible(view_.time_min, view_.now_ms);
   }
   std::optional<double> Test(const Condition& condition,
+                             const WordStatistics* statistics = nullptr) {
+    return Test(row(), condition, statistics);
+  }
+  std::optional<double> Test(IndexRow& tested, const Condition& condition,
                              const WordStatistics* statistics = nullptr);
   double FinalScore(double sum);
+  bool PassesUndecided();
   bool PassesFilter() { return row().error().empty() && Test(query_.filter).has_value(); }
 
   // The visible ones, also if they have an error.
@@ -65,6 +72,8 @@ class Evaluator {
   // The visible ones without an error. False: it has stopped after `rows_max`.
   bool ForEachIndexed(bool reads_rows, uint64_t rows_max, Visit visit);
   void ForEachIndexedMatch(bool reads_rows, Visit visit);
+  void ForEachNumberedMatch(Visit visit);
+  void ForEachInList(uint16_t list, Visit visit);
   void FindNearestIndexed(NearestKeys& nearest);
   double CountDocumentsWith(const Condition& word);
 
@@ -77,6 +86,8 @@ class Evaluator {
   std::vector<VectorSearch> vectors_;                       // by clause
   absl::flat_hash_map<std::string_view, Analysis> marked_;  // no row: no document
   std::optional<WordStatistics> statistics_;
+  Candidates candidates_;     // if the index is numbered
+  NumberSet marked_numbers_;  // known with statistics_
 
   // Of the current document.
   std::string_view key_;
@@ -84,6 +95,7 @@ class Evaluator {
   std::string row_bytes_;
   IndexRow row_;
   bool has_row_ = false;
+  bool is_candidate_ = false;                     // candidates_ is at it, and what that tells holds
   std::vector<std::optional<double>> distances_;  // those that are known
 };
 

@@ -1,10 +1,13 @@
-// The layout of an index in the store. Behind IndexPrefix come
+// The layout of an index in the store. Behind IndexPrefix, both formats have
 //
-//   "d" key                       -> row                     schema/index_row.h
-//   "p" list:u16 term 0x00 key    -> lifetime                a posting
 //   "s"                           -> rows:varint words:varint
 //   "v" field:u16 key             -> lifetime vector+
 //   "g" field:u16 ...                                        index/stored_graph.h
+//
+// The rest of the numbered format is in index/numbered_format.h. The keyed format has
+//
+//   "d" key                       -> row                     schema/index_row.h
+//   "p" list:u16 term 0x00 key    -> lifetime                a posting
 //
 // A list is a field's number, or one of those below, whose term is empty. The vnode is not part of
 // a key, so one seek finds a term's postings in all vnodes.
@@ -26,8 +29,12 @@
 namespace kindred::search {
 
 inline constexpr uint16_t kFirstMissingList = 0x8000;  // plus the field's number
-inline constexpr uint16_t kKeyList = 0xFFF0;           // IndexDefinition::lists_keys
+inline constexpr uint16_t kKeyList = 0xFFF0;  // all without an error; if keyed, see lists_keys
 inline constexpr uint16_t kFailureList = 0xFFF1;
+// Only in the numbered format.
+inline constexpr uint16_t kExpiringList = 0xFFF2;  // documents with a field that expires
+inline constexpr uint16_t kRetiredList = 0xFFF3;
+inline constexpr uint16_t kDocumentColumn = 0xFFF0;
 
 // Each view lasts until the next call. A value of one thread.
 class IndexKeys {
@@ -45,6 +52,17 @@ class IndexKeys {
   std::string_view Posting(uint16_t list, std::string_view term, std::string_view key) {
     return Begin('p', list).append(term).append(1, '\0').append(key);
   }
+
+  // Of the numbered format. All but the first are prefixes.
+  std::string_view State() { return Begin('n'); }
+  std::string_view Term(uint16_t list, std::string_view term = {}) {
+    return Posting(list, term, {});
+  }
+  std::string_view Column(uint16_t column) { return Begin('c', column); }
+  std::string_view Expiries() { return Begin('e'); }
+  std::string_view LongKeys() { return Begin('k'); }
+  std::string_view Retired() { return Begin('r'); }
+  std::string_view Counts() { return Begin('t'); }
 
  private:
   std::string& Begin(char kind);

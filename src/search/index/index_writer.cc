@@ -10,7 +10,9 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "index/document_entries.h"
 #include "index/index_keys.h"
+#include "index/numbered_writer.h"
 #include "index/stored_graph.h"
 #include "schema/analyzer.h"
 #include "schema/index_row.h"
@@ -19,32 +21,6 @@
 namespace kindred::search {
 
 namespace {
-
-// What the index has, or is to have, for one key.
-struct Entries {
-  void Read(const IndexDefinition& index, std::string_view bytes) {
-    exists = !bytes.empty();
-    row.Read(bytes);
-    lifetime = row.lifetime();
-    postings.clear();
-    if (!exists) return;
-    if (!row.error().empty()) return postings.push_back({kFailureList, ""});
-    for (size_t i = 0; i < index.fields.size(); ++i) {
-      for (const IndexRow::Term& term : row.TermsOf(i)) postings.emplace_back(i, term.text);
-      if (row.Expires(i)) lifetime = {};
-    }
-    for (size_t i = 0; i < index.fields.size(); ++i) {
-      if (index.fields[i].indexes_missing && (row.IsMissing(i) || row.Expires(i)))
-        postings.emplace_back(kFirstMissingList + i, "");
-    }
-    if (index.lists_keys) postings.emplace_back(kKeyList, "");
-  }
-
-  bool exists = false;
-  IndexRow row;
-  Lifetime lifetime;                                            // for the postings
-  std::vector<std::pair<uint16_t, std::string_view>> postings;  // lists and terms, sorted
-};
 
 class Updater {
  public:
@@ -60,8 +36,8 @@ class Updater {
   void Update(const KeyedDocument& keyed) {
     if (!reader_.Get(keys_.Row(keyed.key), &old_bytes_)) old_bytes_.clear();
     const Analysis analysis = analyzer_.Analyze(keyed.key, keyed.document).value_or(Analysis());
-    old_.Read(index_, old_bytes_);
-    new_.Read(index_, analysis.row);
+    old_.Read(index_, StoredRow::Decode(index_, old_bytes_));
+    new_.Read(index_, {.slot = keyed.slot, .row = analysis.row});
     lifetime_bytes_.clear();
     ByteWriter lifetime(&lifetime_bytes_);
     new_.lifetime.Write(lifetime);
@@ -69,10 +45,15 @@ class Updater {
     for (size_t i = 0; i < index_.fields.size(); ++i) {
       if (index_.fields[i].type == FieldType::kVector) UpdateVector(keyed.key, i, analysis);
     }
-    if (analysis.row == old_bytes_) return;
-    UpdatePostings(keyed.key);
+    if (analysis.row == old_.stored.row) return;
+    if (index_.is_legacy()) {
+      UpdateKeyedPostings(keyed.key);
+    } else {
+      if (!numbered_) numbered_.emplace(index_, reader_, batch_);
+      numbered_->Replace(keyed.key, old_, new_);
+    }
     if (new_.exists) {
-      batch_.Put(keys_.Row(keyed.key), analysis.row);
+      batch_.Put(keys_.Row(keyed.key), new_.stored.Encode(index_));
     } else {
       batch_.Delete(keys_.Row(keyed.key));
     }
@@ -80,23 +61,26 @@ class Updater {
     added_.words += new_.row.words() - old_.row.words();
   }
 
-  void Finish() {
-    if (added_ == IndexTotals()) return;
+  int64_t Finish() {
+    if (added_ == IndexTotals() && !numbered_) return 0;
     const IndexTotals old = IndexTotals::Load(keys_, reader_);
-    IndexTotals{old.rows + added_.rows, old.words + added_.words}.Store(keys_, batch_);
+    const IndexTotals totals = {old.rows + added_.rows, old.words + added_.words};
+    if (totals != old) totals.Store(keys_, batch_);
+    if (numbered_) numbered_->Finish(totals);
+    return static_cast<int64_t>(added_.rows);
   }
 
  private:
   bool KeepsOldEntries() const { return new_.lifetime.Includes(old_.lifetime); }
 
-  void UpdatePostings(std::string_view key) {
+  void UpdateKeyedPostings(std::string_view key) {
     for (const auto& posting : old_.postings) {
       if (!std::ranges::binary_search(new_.postings, posting))
-        batch_.Delete(keys_.Posting(posting.first, posting.second, key));
+        batch_.Delete(keys_.Posting(posting.list, posting.term, key));
     }
     for (const auto& posting : new_.postings) {
       if (!KeepsOldEntries() || !std::ranges::binary_search(old_.postings, posting))
-        batch_.Put(keys_.Posting(posting.first, posting.second, key), lifetime_bytes_);
+        batch_.Put(keys_.Posting(posting.list, posting.term, key), lifetime_bytes_);
     }
   }
 
@@ -120,22 +104,23 @@ class Updater {
   VectorCache& vectors_;
   IndexKeys keys_;
   Analyzer analyzer_;
-  IndexTotals added_;  // modulo 2^64
+  IndexTotals added_;                       // modulo 2^64
+  std::optional<NumberedWriter> numbered_;  // from the first change on
 
   // Of the current key.
   std::string old_bytes_, lifetime_bytes_;
-  Entries old_, new_;
+  DocumentEntries old_, new_;
 };
 
 }  // namespace
 
-void UpdateIndex(const IndexDefinition& index, std::span<const KeyedDocument> documents,
-                 IndexReader& reader, IndexBatch& batch, VectorCache& vectors) {
+int64_t UpdateIndex(const IndexDefinition& index, std::span<const KeyedDocument> documents,
+                    IndexReader& reader, IndexBatch& batch, VectorCache& vectors) {
   Updater updater(index, reader, batch, vectors);
   for (const KeyedDocument& keyed : documents) {
     if (index.Covers(keyed.key)) updater.Update(keyed);
   }
-  updater.Finish();
+  return updater.Finish();
 }
 
 void LoadVectors(const IndexDefinition& index, size_t count_max, IndexReader& reader,

@@ -4,6 +4,7 @@
 #define KINDRED_INDEX_INDEX_WRITER_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <span>
 
 #include "index/index_store.h"
@@ -14,9 +15,9 @@ namespace kindred::search {
 
 // Replaces what the index has for these keys. `vectors` changes at once, so if the batch is not
 // stored, the keys must stay marked. REQUIRES: no key is there twice
-// It passes over keys that the index does not cover.
-void UpdateIndex(const IndexDefinition& index, std::span<const KeyedDocument> documents,
-                 IndexReader& reader, IndexBatch& batch, VectorCache& vectors);
+// It passes over keys that the index does not cover. Returns by how many the rows have grown.
+int64_t UpdateIndex(const IndexDefinition& index, std::span<const KeyedDocument> documents,
+                    IndexReader& reader, IndexBatch& batch, VectorCache& vectors);
 
 // Brings up to `count_max` stored vectors into memory. To be called while
 // VectorCache::NeedsLoading.

@@ -11,8 +11,6 @@ using enum Condition::Kind;
 
 constexpr size_t kFirstBound = 32;
 constexpr size_t kBoundGrowth = 8;
-// Reading a row costs about as much as putting so many postings into a set.
-constexpr size_t kPostingsPerRow = 8;
 constexpr size_t kSetKeysMax = 2'000'000;
 
 bool IsIntersection(const Condition& condition) {
@@ -37,10 +35,10 @@ bool Planner::HasSource(const Condition& condition) {
   return condition.children.empty();
 }
 
-std::optional<size_t> Planner::Cost(const Condition& condition, size_t bound) {
+std::optional<size_t> Planner::Cost(const Condition& condition, size_t bound, Unit unit) {
   if (IsIntersection(condition)) {
     for (const Condition& child : condition.children) {
-      if (const std::optional<size_t> cost = Cost(child, bound)) return cost;
+      if (const std::optional<size_t> cost = Cost(child, bound, unit)) return cost;
     }
     return std::nullopt;
   }
@@ -50,12 +48,17 @@ std::optional<size_t> Planner::Cost(const Condition& condition, size_t bound) {
 
   size_t left = bound;
   for (const Condition& child : condition.children) {
-    const std::optional<size_t> cost = Cost(child, left);
+    const std::optional<size_t> cost = Cost(child, left, unit);
     if (!cost) return std::nullopt;
     left -= *cost;
   }
-  const auto pass = [](std::string_view, const Lifetime&) { return true; };
-  if (condition.kind != kOr && !postings_.Read(condition, pass, &left)) return std::nullopt;
+  const auto pass = [&](const PostingEntry& entry) {
+    const size_t more = unit == Unit::kPostings ? postings_.PostingsIn(entry) - 1 : 0;
+    if (more > left) return false;
+    left -= more;
+    return true;
+  };
+  if (condition.kind != kOr && !postings_.ReadEntries(condition, pass, left)) return std::nullopt;
   return bound - left;
 }
 
@@ -67,7 +70,7 @@ Planner::Choice Planner::Cheapest(const Condition& all) {
           Cost(child, best.operand == nullptr ? bound : best.cost - 1);
       if (!cost) continue;
       best = {&child, *cost};
-      if (best.cost <= kPostingsPerRow) return best;
+      if (best.cost <= kEntriesPerRow) return best;
     }
   }
   return best;
@@ -105,7 +108,7 @@ Plan Planner::MakePlan(const Condition& filter) {
   if (driver.operand == &filter) return plan;
 
   size_t steps_left =
-      driver.cost <= kPostingsPerRow ? 0 : std::min(driver.cost * kPostingsPerRow, kSetKeysMax);
+      driver.cost <= kEntriesPerRow ? 0 : std::min(driver.cost * kEntriesPerRow, kSetKeysMax);
   for (const Condition& operand : filter.children) {
     if (&operand == driver.operand || operand.kind == kOptional) continue;
     const bool is_negated = operand.kind == kNot;

@@ -18,6 +18,8 @@ namespace kindred::search {
 
 // So few documents are compared with a vector one by one, which is exact.
 inline constexpr size_t kSelectiveMax = 2000;
+// Reading a row costs about as much as putting so many entries of a posting list into a set.
+inline constexpr size_t kEntriesPerRow = 8;
 
 // Conditions whose postings together have all matches.
 struct Source {
@@ -36,25 +38,31 @@ struct Plan {
 
 class Planner {
  public:
-  // `postings` outlives it.
-  explicit Planner(PostingReader& postings) : postings_(postings) {}
-
-  Plan MakePlan(const Condition& filter);
-  // Whether postings narrow it to at most kSelectiveMax documents.
-  bool IsSelective(const Condition& filter) { return Cost(filter, kSelectiveMax).has_value(); }
-  // Whether postings narrow it at all.
-  static bool HasSource(const Condition& condition);
-
- private:
   struct Choice {
     const Condition* operand = nullptr;
     size_t cost = 0;
   };
 
-  // The postings to read. Nothing: more than `bound`.
-  std::optional<size_t> Cost(const Condition& condition, size_t bound);
-  // REQUIRES, for both: HasSource
+  // `postings` outlives it.
+  explicit Planner(PostingReader& postings) : postings_(postings) {}
+
+  // For the keyed format. The numbered one has index/selector.h.
+  Plan MakePlan(const Condition& filter);
+  // Whether postings narrow it to at most kSelectiveMax documents.
+  bool IsSelective(const Condition& filter) {
+    return Cost(filter, kSelectiveMax, Unit::kPostings).has_value();
+  }
+  // Whether postings narrow it at all.
+  static bool HasSource(const Condition& condition);
+  // REQUIRES: HasSource
   Choice Cheapest(const Condition& all);
+
+ private:
+  enum class Unit { kEntries, kPostings };
+
+  // What there is to read. Nothing: more than `bound`.
+  std::optional<size_t> Cost(const Condition& condition, size_t bound, Unit unit = Unit::kEntries);
+  // REQUIRES: HasSource
   void AddToSource(const Condition& condition, Source& source);
   // Nothing: postings do not decide it, or they are more than `*steps_left`.
   std::optional<KeySet> Matches(const Condition& condition, size_t* steps_left);

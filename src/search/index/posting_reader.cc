@@ -4,6 +4,7 @@
 
 #include "base/bytes.h"
 #include "geo/geo_area.h"
+#include "index/block.h"
 #include "query/matcher.h"
 #include "schema/argument_reader.h"
 #include "schema/search_limits.h"
@@ -53,23 +54,36 @@ std::vector<PostingReader::Range> PostingReader::RangesOf(const Condition& leaf,
   return ranges;
 }
 
-bool PostingReader::Read(const Condition& leaf, VisitPosting visit, size_t* steps_left) {
-  size_t unlimited = SIZE_MAX;
+bool PostingReader::ReadEntries(const Condition& leaf, VisitEntry visit, size_t& steps_left) {
   for (const uint16_t field : leaf.fields) {
     for (Range& range : RangesOf(leaf, field)) {
-      if (!ReadRange(leaf, std::move(range), visit,
-                     steps_left == nullptr ? unlimited : *steps_left))
-        return false;
+      if (!ReadRange(leaf, field, std::move(range), visit, steps_left)) return false;
     }
   }
   return true;
+}
+
+size_t PostingReader::PostingsIn(const PostingEntry& entry) const {
+  if (index_.is_legacy()) return 1;
+  size_t count = 0;
+  ForEachInBlock(entry.value, [&](size_t, std::string_view) { ++count; });
+  return count;
+}
+
+bool PostingReader::Read(const Condition& leaf, VisitPosting visit, size_t* steps_left) {
+  size_t unlimited = SIZE_MAX;
+  const auto decode = [&](const PostingEntry& entry) {
+    ByteReader in(entry.value);
+    return visit(entry.suffix, Lifetime::Read(in));
+  };
+  return ReadEntries(leaf, decode, steps_left == nullptr ? unlimited : *steps_left);
 }
 
 bool PostingReader::ReadList(uint16_t list, VisitPosting visit) {
   return Read({.kind = Condition::Kind::kTerms, .fields = {list}, .terms = {""}}, visit);
 }
 
-bool PostingReader::ReadRange(const Condition& leaf, Range range, VisitPosting visit,
+bool PostingReader::ReadRange(const Condition& leaf, uint16_t field, Range range, VisitEntry visit,
                               size_t& steps_left) {
   const bool is_pattern = leaf.kind == Condition::Kind::kPattern;
   const bool tests_terms = is_pattern || leaf.kind == Condition::Kind::kCircle;
@@ -79,21 +93,19 @@ bool PostingReader::ReadRange(const Condition& leaf, Range range, VisitPosting v
   size_t rejected = 0, expansions = 0;
 
   const auto read = [&](std::string_view key, std::string_view value) {
-    deadline_.Spend();
+    deadline_.SpendBytes(value.size());
     if (steps_left == 0) return goes_on = false;
     --steps_left;
     const size_t term_end = key.find('\0', term_begin);
+    const std::string_view term = key.substr(term_begin, term_end - term_begin);
     if (tests_terms && key.substr(0, term_end) != last_head) {
       last_head = key.substr(0, term_end);
-      is_accepted = AcceptsInTime(leaf, key.substr(term_begin, term_end - term_begin), deadline_);
+      is_accepted = AcceptsInTime(leaf, term, deadline_);
       if (is_accepted && is_pattern)
         CheckLimit(++expansions, kExpansionsMax, "terms for a wildcard");
       rejected = 0;
     }
-    if (is_accepted) {
-      ByteReader in(value);
-      return goes_on = visit(key.substr(term_end + 1), Lifetime::Read(in));
-    }
+    if (is_accepted) return goes_on = visit({field, term, key.substr(term_end + 1), value});
     if (++rejected < kStepsPerSeek) return true;
     range.from = last_head + '\1';
     return false;

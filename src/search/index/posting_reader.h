@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "base/bytes.h"
 #include "index/index_keys.h"
 #include "query/query.h"
 #include "schema/deadline.h"
@@ -19,7 +20,18 @@
 
 namespace kindred::search {
 
+// A posting of the keyed format, or a block of the numbered one.
+struct PostingEntry {
+  uint32_t block_id() const { return ByteReader(suffix).U32(); }
+
+  uint16_t field = 0;
+  std::string_view term;
+  std::string_view suffix;  // of its key, behind the term
+  std::string_view value;
+};
+
 // False ends the reading, which then returns false.
+using VisitEntry = absl::FunctionRef<bool(const PostingEntry&)>;
 using VisitPosting = absl::FunctionRef<bool(std::string_view key, const Lifetime& lifetime)>;
 
 class PostingReader {
@@ -27,7 +39,11 @@ class PostingReader {
   PostingReader(const IndexDefinition& index, IndexReader& reader, Deadline& deadline)
       : index_(index), reader_(reader), deadline_(deadline), keys_(index.data_id()) {}
 
-  // It takes a step for each posting that it looks at, and ends when `*steps_left` is 0.
+  // It takes a step for each entry that it looks at, and ends when `steps_left` is 0.
+  bool ReadEntries(const Condition& leaf, VisitEntry visit, size_t& steps_left);
+  size_t PostingsIn(const PostingEntry& entry) const;
+
+  // For the keyed format.
   bool Read(const Condition& leaf, VisitPosting visit, size_t* steps_left = nullptr);
   bool ReadList(uint16_t list, VisitPosting visit);
   // Whether Read may visit a key more than once.
@@ -39,7 +55,8 @@ class PostingReader {
   };
 
   std::vector<Range> RangesOf(const Condition& leaf, uint16_t field);
-  bool ReadRange(const Condition& leaf, Range range, VisitPosting visit, size_t& steps_left);
+  bool ReadRange(const Condition& leaf, uint16_t field, Range range, VisitEntry visit,
+                 size_t& steps_left);
 
   const IndexDefinition& index_;
   IndexReader& reader_;

@@ -43,13 +43,14 @@ std::optional<WordStatistics> ForEachMatchingRow(const IndexDefinition& index, c
                                                  size_t width,
                                                  absl::FunctionRef<void(Row&, Deadline&)> visit) {
   using enum ColumnSource::Kind;
-  const auto has = [&](ColumnSource::Kind kind) {
-    return std::ranges::count(sources, kind, &ColumnSource::kind) > 0;
-  };
   Evaluator evaluator(index, query, view);
-  if (has(kScore)) evaluator.PrepareScores();
+  if (std::ranges::count(sources, kScore, &ColumnSource::kind) > 0) evaluator.PrepareScores();
+  const bool reads_rows = std::ranges::any_of(sources, [&](const ColumnSource& source) {
+    return (source.kind == kField || source.kind == kFoldedField) &&
+           (query.has_knn || !HasColumn(index, source.number));
+  });
   Row row(width);
-  evaluator.ForEachMatch(has(kField) || has(kFoldedField), [&] {
+  evaluator.ForEachMatch(reads_rows, [&] {
     size_t bytes = 0;
     for (const ColumnSource& source : sources) {
       row[source.column] = ReadCell(index, source, evaluator);

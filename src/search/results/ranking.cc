@@ -65,6 +65,12 @@ bool Ranking::sends_statistics() const {
 
 void Ranking::WriteAnswer(const IndexView& view, ByteWriter& out) const {
   TopRows best(asked_, selection_.width);
+  const bool only_counts =
+      asked_.end() == 0 && selection_.stage.steps.empty() && !sends_statistics();
+  if (only_counts && query().filter.is_everything() && !query().has_knn) {
+    best.AddToTotal(Evaluator(index_, query(), view).CountDocuments(UINT64_MAX));
+    return best.Write(out);
+  }
   const std::optional<WordStatistics> statistics = ForEachMatchingRow(
       index_, query(), view, selection_.sources, selection_.width,
       [&](Row& row, Deadline& deadline) { selection_.stage.Feed(row, best, deadline); });

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "rocks/index_deletions.h"
 #include "rocks/level_shape.h"
 #include "rocks/write_throttle.h"
 #include "rocksdb/perf_level.h"
@@ -112,6 +113,10 @@ Reclaimer::Outcome Reclaimer::ReclaimIfDue() {
       each->owes_merge |= LevelShape::IsMostlyBlobs(each->bytes.tables, each->bytes.blobs,
                                                     settings_.memtable_bytes);
     }
+    // Index entries are deleted blindly, so no batch reports their bytes.
+    if (HasManyDeletions(*database_.db(), database_.HandleOf(Column::kSearch)) &&
+        !ReclaimPass(database_, Column::kSearch, *this).MergeLevels())
+      return Outcome::kFailed;
   }
   const auto need = [](const Values& each) { return std::pair(each.owes_merge, each.dead); };
   Values& values = need(bodies_) > need(records_) ? bodies_ : records_;

@@ -1,5 +1,6 @@
 #include "rocks/index_deletions.h"
 
+#include "rocks/properties.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -7,6 +8,8 @@ namespace kindred {
 namespace {
 
 constexpr char kIndexDeletionsName[] = "kindred.CompactOnIndexDeletion";
+constexpr uint64_t kDeletionsMin = 8192;
+constexpr uint64_t kEntriesPerDeletionMax = 8;
 
 class IndexDeletionCollector final : public rocksdb::TablePropertiesCollector {
  public:
@@ -27,8 +30,6 @@ class IndexDeletionCollector final : public rocksdb::TablePropertiesCollector {
   }
 
  private:
-  static constexpr uint64_t kDeletionsMin = 8192;
-
   bool has_range_ = false;
   uint64_t deletions_ = 0;
   uint64_t others_ = 0;
@@ -46,6 +47,20 @@ class IndexDeletionCollectors final : public rocksdb::TablePropertiesCollectorFa
 
 std::shared_ptr<rocksdb::TablePropertiesCollectorFactory> NewCompactOnIndexDeletion() {
   return std::make_shared<IndexDeletionCollectors>();
+}
+
+bool HasManyDeletions(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* column) {
+  using Properties = rocksdb::DB::Properties;
+  uint64_t entries = 0;  // in tables, which is what a merge costs
+  uint64_t deletions = IntProperty(db, column, Properties::kNumDeletesActiveMemTable);
+  deletions += IntProperty(db, column, Properties::kNumDeletesImmMemTables);
+  rocksdb::TablePropertiesCollection tables;
+  if (!db.GetPropertiesOfAllTables(column, &tables).ok()) return false;
+  for (const auto& [name, table] : tables) {
+    entries += table->num_entries;
+    deletions += table->num_deletions;
+  }
+  return deletions > kDeletionsMin + entries / kEntriesPerDeletionMax;
 }
 
 }  // namespace kindred

@@ -4,6 +4,7 @@
 #ifndef KINDRED_ROCKS_INDEX_DELETIONS_H_
 #define KINDRED_ROCKS_INDEX_DELETIONS_H_
 
+#include <rocksdb/db.h>
 #include <rocksdb/table_properties.h>
 
 #include <memory>
@@ -11,6 +12,9 @@
 namespace kindred {
 
 std::shared_ptr<rocksdb::TablePropertiesCollectorFactory> NewCompactOnIndexDeletion();
+
+// Whether it pays to merge all levels of such a column. It may read from the disk.
+bool HasManyDeletions(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* column);
 
 }  // namespace kindred
 

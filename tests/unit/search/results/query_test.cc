@@ -181,7 +181,7 @@ TEST(Query, NamesWhatItRefuses) {
 }
 
 TEST(Cost, FollowsTheMostSelectiveConditionAndTheChangedTerms) {
-  SearchWorld world("SCHEMA all TAG id TAG n NUMERIC", 1);
+  SearchWorld world("SCHEMA all TAG id TAG n NUMERIC", 1, IndexFormat::kKeyed);
   for (int i = 0; i < 3000; ++i)
     world.Hash(std::to_string(i), {"all", "x", "id", std::to_string(i / 2), "n", "1"});
   world.Index();

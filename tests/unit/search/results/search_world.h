@@ -82,9 +82,15 @@ struct MapStore final : IndexReader, IndexBatch {
 };
 
 struct SearchWorld {
-  explicit SearchWorld(const std::string& definition, size_t node_count = 3) : nodes(node_count) {
+  explicit SearchWorld(const std::string& definition, size_t node_count = 3,
+                       IndexFormat format = IndexFormat::kNumbered)
+      : nodes(node_count) {
     CHECK(catalog.Apply(Views(Split("FT.CREATE i " + definition)), 1).ok());
+    catalog.SetFormat(1, format);
   }
+
+  // A multiple of the usual numbers of nodes, and more than one block of counts.
+  static uint16_t SlotOf(std::string_view key) { return Hash64(key) % 600; }
 
   const Catalog::Definition& index() const { return catalog.indexes()[0]; }
 
@@ -117,7 +123,7 @@ struct SearchWorld {
   std::vector<KeyedDocument> Marked() const {
     std::vector<KeyedDocument> marked;
     marked.reserve(marks.size());
-    for (const std::string& key : marks) marked.push_back({key, Fetch(key)});
+    for (const std::string& key : marks) marked.push_back({key, Fetch(key), SlotOf(key)});
     return marked;
   }
 
@@ -146,9 +152,10 @@ struct SearchWorld {
     }
     for (size_t node = 0; node < nodes && !search.used_cursor(); ++node) {
       store.is_scanning = false;
-      const auto accepts = [&](std::string_view key) { return Hash64(key) % nodes == node; };
-      const auto answer = search.Answer(
-          {store, vectors, marked, accepts, now_ms, time_min, [&] { return is_late; }});
+      const auto accepts_slot = [&](uint16_t slot) { return slot % nodes == node; };
+      const auto accepts = [&](std::string_view key) { return accepts_slot(SlotOf(key)); };
+      const auto answer = search.Answer({store, vectors, marked, accepts, now_ms, time_min,
+                                         [&] { return is_late; }, 1, accepts_slot});
       if (!answer.ok()) return std::string(answer.status().message());
       answers.push_back(*answer);
     }
