@@ -1,25 +1,33 @@
 #!/usr/bin/env python3
-"""Measures search on one node, and prints the tables of docs/search-speed.md. KVROCKS in the
+"""Measures search, and prints the tables of docs/search-speed.md. KVROCKS in the
 environment names a Kvrocks server to compare with. All is on the loopback address, and is gone when
 the script ends."""
 
 import argparse
+import gzip
 import os
+import random
+import re
 import signal
 import subprocess
 import sys
 import tempfile
 import time
+from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from statistics import median
 
 sys.dont_write_bytecode = True
-from servers import KVROCKS, Group, Kvrocks, kindred, kindred_one  # noqa: E402
+from servers import KVROCKS, Group, Kvrocks, kindred, kindred_one, kindred_three  # noqa: E402
 
 VECTOR_LOAD = os.environ.get("KINDRED_VECTOR_LOAD", "build/tests/bench/vector_load")
 CREATE = "FT.CREATE docs ON HASH PREFIX 1 doc: SCHEMA owner TAG kind TAG price NUMERIC".split()
 MATCHES = 10  # of each owner
 CLIENTS = 50
+# Of Debian's packages dict-gcide and redis-redisearch.
+DICTIONARY = "/usr/share/dictd/gcide.dict.dz"
+REDISEARCH = "/usr/lib/redis/modules/redisearch.so"
+TEXT_SCHEMA = "SCHEMA title TEXT body TEXT half TAG size NUMERIC SORTABLE".split()
 
 
 def settle(group):
@@ -90,6 +98,90 @@ def measure_documents(folder, options):
     print_table("`HSET`", {"no index": writes(plain), "three indexed fields": writes(large)}, options.rounds)
 
 
+def read_texts(count):
+    """The first line and the rest of the dictionary's longest entries, in random order."""
+    with gzip.open(DICTIONARY, "rt", encoding="ascii", errors="ignore") as file:
+        entries = sorted(re.split(r"\n\n(?=\S)", file.read()), key=len)[-count:]
+    random.Random(1).shuffle(entries)
+    return [[" ".join(re.findall(r"\w+", part)) for part in entry.split("\n", 1)] for entry in entries]
+
+
+def fields_of(number, title, body):
+    return "title", title, "body", body, "half", ("even", "odd")[number % 2], "size", len(body)
+
+
+def send_all(group, commands):
+    """Returns the CPU seconds."""
+    before = group.cpu_seconds()
+    with group.servers[0].client(timeout=120.0) as client:
+        for first in range(0, len(commands), 500):
+            for reply in client.pipeline(commands[first:first + 500]):
+                assert not isinstance(reply, kindred.ReplyError), reply
+    settle(group)
+    return group.cpu_seconds() - before
+
+
+def query_ms(group, command, seconds=0.5):
+    before, requests = group.cpu_seconds(), 0
+    with group.servers[0].client(timeout=120.0) as client:
+        while group.cpu_seconds() - before < seconds:
+            client(*command)
+            requests += 1
+    return (group.cpu_seconds() - before) / requests * 1000
+
+
+def matches(group, query):
+    with group.servers[0].client(timeout=120.0) as client:
+        return client("FT.SEARCH", "texts", query, "LIMIT", 0, 0)[0]
+
+
+def broad_queries(group, texts):
+    sample = [body.lower().split() for _, body in texts[:2000]]
+    words = Counter(word for body in sample for word in set(body) if word.isalpha() and len(word) > 2)
+    shares = {word: matches(group, word) / len(texts) for word, _ in words.most_common(25)}  # 0: a stop word
+    first, second = sorted(shares, key=lambda word: abs(shares[word] - 0.4))[:2]
+    pairs = Counter(pair for body in sample for pair in zip(body, body[1:]) if all(map(shares.get, pair)))
+    return [("@half:{even}", "SORTBY", "size"), ("@size:[100 inf]", "SORTBY", "size"), (first,),
+            (f"{first} {second}",), ('"%s %s"' % pairs.most_common(1)[0][0],), ("*", "LIMIT", "0", "0")]
+
+
+def print_text_state(name, cpu_seconds, group, word):
+    time.sleep(10)  # A node frees space some seconds after a deletion has ended.
+    settle(group)
+    disk = subprocess.run(["du", "-sm", group.servers[0].directory], capture_output=True, text=True, check=False)
+    print(f"| {name} | {cpu_seconds:.0f} | {query_ms(group, ('FT.SEARCH', 'texts', word)):.1f} | "
+          f"{query_ms(group, ('FT.INFO', 'texts')):.1f} | {disk.stdout.split()[0]} |", flush=True)
+
+
+def measure_texts(folder, options):
+    texts = read_texts(options.texts)
+    documents = [(f"text:{n}", fields_of(n, *text)) for n, text in enumerate(texts)]
+    ours = kindred_three(folder, 0)
+    peer = Group([kindred.RedisServer(f"{folder}/redis", kindred.free_port(), "--appendonly", "no",
+                                      "--loadmodule", REDISEARCH).start().wait_ready()])
+    for group in ours, peer:
+        send_all(group, [("FT.CREATE", "texts", *TEXT_SCHEMA)])
+    loading = send_all(ours, [("HSET", key, *fields) for key, fields in documents])
+    send_all(peer, [("FT.ADD", "texts", key, 1, "FIELDS", *fields) for key, fields in documents])
+
+    queries = broad_queries(peer, texts)
+    print("\n| query | matches | Kindred, ms of CPU | RediSearch, ms of CPU | ratio |\n| --- | ---: | ---: | ---: | ---: |")
+    for query in queries:
+        count, its_count = matches(ours, query[0]), matches(peer, query[0])
+        assert abs(count - its_count) <= count / 50, (query, count, its_count)  # The stemmers differ.
+        rounds = [[query_ms(group, ("FT.SEARCH", "texts", *query)) for group in (ours, peer)]
+                  for _ in range(options.rounds)]
+        cost, its_cost = map(median, zip(*rounds))
+        print(f"| `{' '.join(query)}` | {count:,} | {cost:.1f} | {its_cost:.1f} | {cost / its_cost:.1f} |", flush=True)
+
+    word = queries[2][0]
+    print(f"\n| after | its CPU, s | `{word}`, ms of CPU | `FT.INFO`, ms of CPU | disk of a node, MiB |\n"
+          "| --- | ---: | ---: | ---: | ---: |")
+    print_text_state("loading", loading, ours, word)
+    deleted = random.Random(1).sample(documents, len(documents) * 9 // 10)
+    print_text_state("deleting 90 %", send_all(ours, [("DEL", key) for key, _ in deleted]), ours, word)
+
+
 def measure_vectors(folder, options):
     group = kindred_one(folder, 0)
     server = group.servers[0]
@@ -119,10 +211,12 @@ def main():
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--documents", type=int, default=1_000_000, help="a multiple of 10000, or 0 (default: 1000000)")
+    parser.add_argument("--texts", type=int, default=60_000, help="default: 60000")
     parser.add_argument("--vectors", type=int, default=100_000, help="default: 100000")
     parser.add_argument("--rounds", type=int, default=3, help="default: 3")
     options = parser.parse_args()
-    for measure, size in ((measure_documents, options.documents), (measure_vectors, options.vectors)):
+    for measure, size in ((measure_documents, options.documents), (measure_texts, options.texts),
+                          (measure_vectors, options.vectors)):
         if size:
             with kindred.temporary_directory() as folder:
                 measure(folder, options)

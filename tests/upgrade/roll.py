@@ -436,6 +436,32 @@ def test_search_works_through_either_release(directory: str) -> None:
             assert indexes.error_of(new, *query.split()).endswith("until all nodes are upgraded"), query
 
 
+def test_indexes_go_back_until_finalize_and_are_then_rebuilt_while_they_answer(directory: str) -> None:
+    cluster = Cluster(directory)
+    for server in cluster:
+        server.binary = RELEASED
+    first, second, third = cluster.start()
+    first.client()("ft.create", "docs", *indexes.SCHEMA)
+    documents = 0
+    for binary in BINARY, RELEASED, BINARY:
+        first.client(timeout=60).pipeline([indexes.document(documents + i) for i in range(2000)])
+        documents += 2000
+        for server in cluster:
+            server.kill()
+            server.binary = binary
+            server.start().wait_ready(60.0)
+            cluster.wait_ready()
+        assert indexes.count(second.client(timeout=30), "@n:[0 inf]") == documents
+    assert set(map(indexes.index_format, cluster)) == {1}
+    with indexes.WriteAndSearch(first, second, documents) as load:
+        tool("finalize", first)
+        third.kill()
+        third.start().wait_ready(60.0)
+        wait_until(lambda: set(map(indexes.index_format, cluster)) == {2}, 120)
+        load.work(20)
+    assert indexes.count(third.client(timeout=30)) == load.documents
+
+
 def test_an_index_has_what_the_release_has_written(directory: str) -> None:
     server = released_directory(os.path.join(directory, "node"))
     add_user_and_function(server.start().wait_ready(), "before")

@@ -1,6 +1,7 @@
 #include "index/partial_rows.h"
 
 #include <algorithm>
+#include <set>
 #include <tuple>
 
 #include "base/bytes.h"
@@ -22,6 +23,16 @@ bool IsCombination(const Condition& condition) {
          condition.kind == Condition::Kind::kOr;
 }
 
+// The distance of words in two fields depends on the lengths of fields, which only the row has.
+bool MeasuresAcrossFields(const Condition& condition) {
+  if (!condition.has_proximity()) return false;
+  std::set<uint16_t> fields;
+  ForEachCondition(condition, [&](const Condition& part) {
+    if (part.word) fields.insert(part.fields.begin(), part.fields.end());
+  });
+  return fields.size() > 1;
+}
+
 // As many positions as were counted, all 0.
 std::string_view StandInPositions(std::string_view posted) {
   static const std::string kZeros(kDocumentTermsMax, '\0');
@@ -33,7 +44,7 @@ std::string_view StandInPositions(std::string_view posted) {
 
 bool PartialRows::Load(const Condition& condition, size_t steps) {
   if (IsOfTerms(condition)) return numbers_.contains(&condition) || LoadLeaf(condition, steps);
-  return IsCombination(condition) &&
+  return IsCombination(condition) && !MeasuresAcrossFields(condition) &&
          std::ranges::all_of(condition.children,
                              [&](const Condition& child) { return Load(child, steps); });
 }

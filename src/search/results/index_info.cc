@@ -185,6 +185,7 @@ class IndexInfo final : public Search {
     errors["last indexing error"].Bulk(last_.error.empty() ? "N/A" : last_.error);
     errors["last indexing error key"].Bulk(last_.error.empty() ? "N/A" : last_.key);
     errors.Finish();
+    info["index_format"].Integer(index_->is_legacy() ? 1 : 2);
     info.Finish();
   }
 

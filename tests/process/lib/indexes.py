@@ -19,6 +19,12 @@ def count(client, query="*", index="docs"):
     return client("ft.search", index, query, "limit", 0, 0)[0]
 
 
+def index_format(server, index="docs"):
+    with server.client(timeout=30) as client:
+        facts = client("ft.info", index)
+    return dict(zip(facts[::2], facts[1::2]))["index_format"]
+
+
 def error_of(client, *command):
     reply = client.pipeline([command])[0]
     assert isinstance(reply, ReplyError), reply

@@ -78,7 +78,7 @@ TEST(IndexInfo, CountsDocumentsAndTellsTheLastFailure) {
         "1 indexes_all false] attributes [[identifier n attribute n type NUMERIC SORTABLE UNF]] "
         "num_docs 1 vector_index_sz_mb 0 vectors_in_memory 1 hash_indexing_failures 1 indexing 0 "
         "percent_indexed 1 Index Errors [indexing failures 1 last indexing error n: Invalid "
-        "numeric value: 'two' last indexing error key k2]]");
+        "numeric value: 'two' last indexing error key k2] index_format 2]");
     EXPECT_EQ(world.Find("-@n:[5]"), "[1 k1]");
   }
 }

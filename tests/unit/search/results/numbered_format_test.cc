@@ -108,9 +108,10 @@ class BothFormats {
   void FlushSome() { numbered_.time_min = keyed_.time_min = keyed_.time - 200; }
 
   void Compare() {
-    ASSERT_EQ(numbered_.Run({"FT.INFO", "i"}), keyed_.Run({"FT.INFO", "i"}));
+    const std::string info = keyed_.Run({"FT.INFO", "i"});
+    ASSERT_EQ(numbered_.Run({"FT.INFO", "i"}), info.substr(0, info.rfind("1]")) + "2]");
     for (const char* options :
-         {"LIMIT 0 0", "WITHSCORES LIMIT 0 50", "WITHSCORES", "WITHSORTKEYS SORTBY n DESC",
+         {"LIMIT 0 0", "WITHSCORES LIMIT 0 50", "WITHSCORES SLOP 2", "WITHSORTKEYS SORTBY n DESC",
           "WITHSORTKEYS SORTBY h LIMIT 0 50", "WITHSORTKEYS SORTBY t"}) {
       const std::string query = Draw(random_.Below(4)), all = std::string("NOCONTENT ") + options;
       const std::string reply = keyed_.Find(query, all);
