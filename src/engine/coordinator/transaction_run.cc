@@ -45,6 +45,8 @@ constexpr uint64_t kLateTimeoutsMax = 15;
 constexpr size_t kOwnKeysMax = 16'384;
 // A batch of small jobs with more keys gets the time of a large one.
 constexpr size_t kQuickBatchKeysMax = 1024;
+// A job that has discovered more keys waits for room.
+constexpr size_t kUncountedKeysMax = 16;
 // Sets the parts of several clients' jobs apart from every connection's own commands.
 constexpr uint64_t kNoClientBit = uint64_t{1} << 62;
 
@@ -73,9 +75,10 @@ size_t CountChangedKeys(const GroupKeys& keys, std::span<const Change> changes) 
 
 }  // namespace
 
-TransactionRun::TransactionRun(const CoordinatorParts& parts, std::vector<Job> jobs,
-                               const Turn& turn)
+TransactionRun::TransactionRun(const CoordinatorParts& parts, TransactionStarter& starter,
+                               std::vector<Job> jobs, const Turn& turn)
     : parts_(parts),
+      starter_(starter),
       jobs_(std::move(jobs)),
       terms_(jobs_.front().Part(jobs_.front().commands, nullptr)),
       reads_(jobs_, turn.topology()) {
@@ -186,10 +189,25 @@ bool TransactionRun::IsLeased(size_t key, const Turn& turn) const {
          parts_.own_copy.IsLeasedAs(reads_.keys()[key], reads_.records()[key], computed_ms_, turn);
 }
 
+// With locks it must not wait: those that have the room may want them.
+bool TransactionRun::AwaitsRoom(void (TransactionRun::*step)(const Turn&)) {
+  const auto is_wide = [](const Job& job) {
+    return job.needs->keys.size() > kUncountedKeysMax && job.commands->HasScripts();
+  };
+  if (ticket_ != nullptr || decision_.is_open() || std::ranges::none_of(jobs_, is_wide))
+    return false;
+  ticket_ = std::make_shared<const size_t>(reads_.size());
+  return !starter_.Admit(ticket_, [self = shared_from_this(), step](const Turn& then) {
+    ExtendDeadline(&self->terms_.deadline_ms, then);
+    ((*self).*step)(then);
+  });
+}
+
 // --- read
 
 // A read waits for other transactions, which is safe only while this one has no lock.
 void TransactionRun::Read(const Turn& turn) {
+  if (AwaitsRoom(&TransactionRun::Read)) return;
   Enter(Phase::kReading, {Phase::kIdle, Phase::kComputing});
   CHECK(!jobs_.empty());
   const auto is_unread = [this](size_t key) { return reads_.is_unread(key); };
@@ -352,6 +370,7 @@ void TransactionRun::Discover(const Turn& turn) {
 
 // Each key was read by itself. The records are those of one moment if each is still the same later.
 void TransactionRun::Validate(const Turn& turn) {
+  if (AwaitsRoom(&TransactionRun::Validate)) return;
   Enter(Phase::kValidating, {Phase::kComputing});
   CHECK(!computation_->writes());
   if (computation_->was_killed() || Sabotaged(parts_.settings.rules.look_twice))
@@ -380,6 +399,7 @@ void TransactionRun::OnValidated(Votes&& votes, const Turn& turn) {
 
 // One share needs no decision: its primary writes it for good.
 void TransactionRun::Prepare(const Turn& turn) {
+  if (AwaitsRoom(&TransactionRun::Prepare)) return;
   Enter(Phase::kPreparing, {Phase::kComputing});
   CHECK(!computation_->is_void());
   CHECK(attempt_.prepared_keys == 0);

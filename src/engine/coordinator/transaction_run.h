@@ -28,6 +28,7 @@
 #include "coordinator/commit_record.h"
 #include "coordinator/computation.h"
 #include "coordinator/read_set.h"
+#include "coordinator/transaction_starter.h"
 #include "routing/contended_keys.h"
 #include "routing/part_sender.h"
 
@@ -36,7 +37,8 @@ namespace kindred {
 class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
  public:
   // REQUIRES: the jobs MayRunTogether
-  TransactionRun(const CoordinatorParts& parts, std::vector<Job> jobs, const Turn& turn);
+  TransactionRun(const CoordinatorParts& parts, TransactionStarter& starter, std::vector<Job> jobs,
+                 const Turn& turn);
 
   void Start(const Turn& turn);
 
@@ -64,6 +66,7 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
   bool IsLeased(size_t key, const Turn& turn) const;
 
   // --- read
+  bool AwaitsRoom(void (TransactionRun::*step)(const Turn&));
   void Read(const Turn& turn);
   void OnRead(Votes&& votes, const Turn& turn);
   void OnLocked(Votes&& votes, const Turn& turn);
@@ -103,6 +106,8 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
   void ReadAt(uint64_t at_ms, const Turn& turn);
 
   const CoordinatorParts& parts_;
+  TransactionStarter& starter_;
+  TransactionStarter::Ticket ticket_;
   std::vector<Job> jobs_;                  // that have not ended
   Job terms_;                              // of its parts
   const uint64_t writer_ = terms_.writer;  // of its jobs

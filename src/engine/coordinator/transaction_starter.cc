@@ -13,6 +13,8 @@ namespace {
 // One conflict restarts the whole run, which is the likelier the more keys it has.
 constexpr size_t kSharingJobWeightMax = 32;
 constexpr size_t kSharedRunWeightMax = 256;
+// In flight. Two runs always fit.
+constexpr size_t kDiscoveredKeysInFlightMax = 1024;
 
 // A key that is read counts more than one that is only overwritten, which seldom conflicts.
 size_t WeightOf(const Job& job) {
@@ -30,7 +32,35 @@ void TransactionStarter::Start(std::vector<Job> jobs, const Turn& turn) {
   waiting_.push_back(std::move(jobs.front()));
 }
 
+bool TransactionStarter::HasRoom() const {
+  size_t runs = 0, keys = 0;
+  for (const auto& each : admitted_) {
+    const Ticket ticket = each.lock();
+    if (ticket == nullptr) continue;
+    ++runs;
+    keys += *ticket;
+  }
+  return runs < 2 || keys < kDiscoveredKeysInFlightMax ||
+         Sabotaged(parts_.settings.rules.admit_discovered);
+}
+
+bool TransactionStarter::Admit(const Ticket& ticket, Waits::Then then) {
+  std::erase_if(admitted_, [](const auto& each) { return each.expired(); });
+  if (for_room_.empty() && HasRoom()) {
+    admitted_.push_back(ticket);
+    return true;
+  }
+  for_room_.emplace_back(ticket, std::move(then));
+  return false;
+}
+
 void TransactionStarter::EndTurn(const Turn& turn) {
+  while (!for_room_.empty() && HasRoom()) {
+    const auto [ticket, then] = std::move(for_room_.front());
+    for_room_.pop_front();
+    admitted_.push_back(ticket);
+    then(turn);
+  }
   std::vector<Job> run;
   size_t weight = 0;
   for (Job& each : std::exchange(waiting_, {})) {
@@ -62,7 +92,7 @@ bool TransactionStarter::MayShare(const Job& job, const Turn& turn) const {
 }
 
 void TransactionStarter::Run(std::vector<Job> jobs, const Turn& turn) {
-  std::make_shared<TransactionRun>(parts_, std::move(jobs), turn)->Start(turn);
+  std::make_shared<TransactionRun>(parts_, *this, std::move(jobs), turn)->Start(turn);
 }
 
 }  // namespace kindred

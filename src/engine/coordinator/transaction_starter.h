@@ -5,14 +5,22 @@
 // Who shares a run waits for its slowest part. So these start by themselves: what only reads, and
 // what has a key that others compete for, or that lacks a majority.
 //
+// Admission control cannot count the keys that scripts discover. A run with many of them waits here
+// for room, before it locks or prepares anything.
+//
 // Owned by its loop's Coordinator.
 #ifndef KINDRED_COORDINATOR_TRANSACTION_STARTER_H_
 #define KINDRED_COORDINATOR_TRANSACTION_STARTER_H_
 
+#include <cstddef>
+#include <deque>
+#include <memory>
+#include <utility>
 #include <vector>
 
 #include "coordinator/coordinator_parts.h"
 #include "coordinator/group_job.h"
+#include "loop/waits.h"
 #include "request/turn.h"
 #include "routing/contended_keys.h"
 
@@ -26,15 +34,23 @@ class TransactionStarter {
   // Jobs that have to run together. Ends each of them, maybe at once.
   void Start(std::vector<Job> jobs, const Turn& turn);
 
-  bool WantsEndTurn() const { return !waiting_.empty(); }
+  // A number of discovered keys, which take up room for as long as it lives.
+  using Ticket = std::shared_ptr<const size_t>;
+  // False: there is no room now, and `then` runs when there is.
+  bool Admit(const Ticket& ticket, Waits::Then then);
+
+  bool WantsEndTurn() const { return !waiting_.empty() || (!for_room_.empty() && HasRoom()); }
   void EndTurn(const Turn& turn);
 
  private:
+  bool HasRoom() const;
   bool MayShare(const Job& job, const Turn& turn) const;
   void Run(std::vector<Job> jobs, const Turn& turn);
 
   const CoordinatorParts& parts_;
   std::vector<Job> waiting_;  // for the end of the turn; no two have the same key
+  std::vector<std::weak_ptr<const size_t>> admitted_;
+  std::deque<std::pair<Ticket, Waits::Then>> for_room_;
 };
 
 }  // namespace kindred

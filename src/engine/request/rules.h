@@ -195,6 +195,7 @@ struct Rules {
   Rule fetch_on_demand = true;     // a script that reads an outline runs again with the value
   Rule lengthen_attempts = true;   // a transaction that was too slow gets more time
   Rule await_busy_primary = true;  // a large part is not given up after a short silence
+  Rule admit_discovered = true;    // scripts that discover many keys wait for room
   Rule widen_scans = true;         // a scan that finds little reads more vnodes in each step
 
   // Flushes and swaps (tests/sim/one_moment_test.cc).
