@@ -27,7 +27,7 @@ class Float16 {
     }
   }
 
-  // With masks in place of branches, so that loops are vectorized.
+  // With masks in place of branches.
   operator float() const {
     const int32_t magnitude = bits_ & 0x7FFF;
     const uint32_t is_subnormal = -uint32_t{magnitude < 0x400};

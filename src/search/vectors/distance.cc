@@ -1,9 +1,15 @@
 #include "vectors/distance.h"
 
+#ifdef __x86_64__
+#include <immintrin.h>
+#endif
+
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <cmath>
 #include <cstddef>
+#include <cstdint>
 #include <cstring>
 #include <limits>
 #include <numeric>
@@ -54,24 +60,50 @@ Float DistanceWith(const FloatKernels& kernels, const VectorOptions& options, co
          SumOver<Float>(a, b, head, count, [](Float x, Float y) { return x * y; });
 }
 
-// Widens a part at a time, in loops of a fixed length, which the compiler vectorizes.
+#ifdef __x86_64__
+// Returns how many it has widened.
+template <typename Half>
+[[gnu::target("avx2,f16c")]] size_t WidenWithAvx2(const char* bytes, size_t count, float* floats) {
+  size_t done = 0;
+  for (; done + 8 <= count; done += 8) {
+    __m128i halves;
+    std::memcpy(&halves, bytes + done * sizeof(Half), sizeof(halves));
+    _mm256_storeu_ps(floats + done, std::is_same_v<Half, Float16>
+                                        ? _mm256_cvtph_ps(halves)
+                                        : _mm256_castsi256_ps(_mm256_slli_epi32(
+                                              _mm256_cvtepu16_epi32(halves), 16)));
+  }
+  return done;
+}
+#endif
+
+template <typename Half>
+const char* Widen(const char* bytes, size_t count, float* floats) {
+  size_t done = 0;
+#ifdef __x86_64__
+  if (__builtin_cpu_supports("avx2")) done = WidenWithAvx2<Half>(bytes, count, floats);
+#endif
+  for (; done < count; ++done) {
+    uint16_t bits = 0;
+    std::memcpy(&bits, bytes + done * sizeof(bits), sizeof(bits));
+    floats[done] = std::bit_cast<Half>(bits);
+  }
+  return reinterpret_cast<const char*>(floats);
+}
+
+// Widens a part at a time.
 template <typename Half>
 float HalfDistance(const FloatKernels& kernels, VectorOptions options, const char* a,
                    const char* b) {
-  constexpr size_t kPart = 128;
-  using Floats = std::array<float, kPart>;
-  const auto widen = [&](const char* bytes, Floats& floats) {
-    std::array<Half, kPart> halves = {};
-    std::memcpy(static_cast<void*>(halves.data()), bytes, options.bytes());
-    for (size_t i = 0; i < kPart; ++i) floats[i] = halves[i];
-    return reinterpret_cast<const char*>(floats.data());
-  };
+  constexpr size_t kPart = 256;
   const double of_nothing = options.metric == Metric::kL2 ? 0 : 1;
   double sum = of_nothing;
-  Floats x, y;
+  alignas(32) std::array<float, kPart> x, y;
   for (size_t left = options.dimensions; left > 0; left -= options.dimensions) {
     options.dimensions = std::min(left, kPart);
-    sum += DistanceWith<float>(kernels, options, widen(a, x), widen(b, y)) - of_nothing;
+    sum += DistanceWith<float>(kernels, options, Widen<Half>(a, options.dimensions, x.data()),
+                               Widen<Half>(b, options.dimensions, y.data())) -
+           of_nothing;
     a += options.bytes();
     b += options.bytes();
   }

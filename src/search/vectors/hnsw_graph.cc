@@ -8,6 +8,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <limits>
+#include <optional>
 #include <stdexcept>
 
 #include "vectors/distance.h"
@@ -61,25 +62,50 @@ struct HnswGraph::Library {
       graph.resizeIndex(graph.max_elements_ * 3 / 2);
   }
 
-  // Each neighbor's link to `slot` is turned to the nearest other neighbor that it lacks. The
-  // library's updatePoint chooses all their links anew, which costs several insertions.
+  bool HasLink(uint32_t from, uint32_t to, int layer) const {
+    return std::ranges::count(Links(from, layer), to) > 0;
+  }
+
+  std::optional<uint32_t> NearestTo(uint32_t slot, std::span<const uint32_t> candidates,
+                                    auto fits) const {
+    std::optional<uint32_t> nearest;
+    double least = std::numeric_limits<double>::infinity();
+    for (const uint32_t other :
+         candidates.last(std::min(candidates.size(), kBypassCandidatesMax))) {
+      if (other == slot || !fits(other)) continue;
+      const double distance =
+          graph.fstdistfunc_(graph.getDataByInternalId(slot), graph.getDataByInternalId(other),
+                             graph.dist_func_param_);
+      if (distance >= least) continue;
+      least = distance;
+      nearest = other;
+    }
+    return nearest;
+  }
+
+  // Each neighbor of `slot` gets links to and from the nearest other neighbors, in place of those
+  // that it loses. The library's updatePoint chooses all their links anew, which costs several
+  // insertions.
   void Bypass(uint32_t slot, int layer) const {
     const std::span<const uint32_t> neighbors = Links(slot, layer);
-    for (const uint32_t neighbor : neighbors) {
-      const std::span<uint32_t> links = Links(neighbor, layer);
+    const size_t links_max = layer == 0 ? graph.maxM0_ : graph.maxM_;
+    std::vector<uint32_t> reached;
+    for (const uint32_t from : neighbors) {
+      const std::span<uint32_t> links = Links(from, layer);
       const auto link = std::ranges::find(links, slot);
       if (link == links.end()) continue;
-      double nearest = std::numeric_limits<double>::infinity();
-      for (const uint32_t other :
-           neighbors.last(std::min(neighbors.size(), kBypassCandidatesMax))) {
-        if (other == neighbor || std::ranges::find(links, other) != links.end()) continue;
-        const double distance =
-            graph.fstdistfunc_(graph.getDataByInternalId(neighbor),
-                               graph.getDataByInternalId(other), graph.dist_func_param_);
-        if (distance >= nearest) continue;
-        nearest = distance;
-        *link = other;
-      }
+      const auto is_new = [&](uint32_t to) { return !HasLink(from, to, layer); };
+      *link = NearestTo(from, neighbors, is_new).value_or(slot);
+      reached.push_back(*link);
+    }
+    for (const uint32_t to : neighbors) {
+      if (std::ranges::count(reached, to) > 0) continue;
+      const std::optional<uint32_t> from = NearestTo(to, neighbors, [&](uint32_t other) {
+        return Links(other, layer).size() < links_max && !HasLink(other, to, layer);
+      });
+      if (!from) continue;
+      graph.setListCount(graph.get_linklist_at_level(*from, layer), Links(*from, layer).size() + 1);
+      Links(*from, layer).back() = to;
     }
   }
 
