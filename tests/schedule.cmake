@@ -11,7 +11,7 @@ set(KINDRED_SIDE_BY_SIDE
   colocation watch repair scripts unblocking
   outage founding import live_export live_import live_import_sources local join acl metrics
   collection_conflicts reclaim rest undecodable disk_faults export sentinel majority gossip
-  json_and_bloom search_twin index_rebuild search_cluster search_definitions redis_compat_search s3 migrate valkey_server_commands
+  json_and_bloom search_twin search_schema index_rebuild search_cluster search_definitions redis_compat_search s3 migrate valkey_server_commands
   s3_providers restore
   startup_import disk_damage swapdb avg_ttl key_events report redis_settings refusals
   released_data older_peers install package surroundings config links subcommands command_list

@@ -22,6 +22,7 @@ from servers import KVROCKS, Group, Kvrocks, kindred, kindred_one, kindred_three
 
 VECTOR_LOAD = os.environ.get("KINDRED_VECTOR_LOAD", "build/tests/bench/vector_load")
 CREATE = "FT.CREATE docs ON HASH PREFIX 1 doc: SCHEMA owner TAG kind TAG price NUMERIC".split()
+CREATE_VECTORS = "FT.CREATE vectors SCHEMA v VECTOR HNSW 6 TYPE FLOAT32 DIM 768 DISTANCE_METRIC COSINE".split()
 MATCHES = 10  # of each owner
 CLIENTS = 50
 # Of Debian's packages dict-gcide and redis-redisearch.
@@ -182,11 +183,43 @@ def measure_texts(folder, options):
     print_text_state("deleting 90 %", send_all(ours, [("DEL", key) for key, _ in deleted]), ours, word)
 
 
+def vector_facts(server):
+    with server.client(timeout=120.0) as client:
+        facts = client("FT.INFO", "vectors")
+    return dict(zip(facts[::2], facts[1::2]))
+
+
+def measure_restart(group):
+    server = group.servers[0]
+    server.kill()
+    begin = time.monotonic()
+    server.start().wait_ready(120)
+    kindred.wait_until(lambda: vector_facts(server)["vectors_in_memory"], 1800, "the graph is back")
+    print(f"\nAfter a kill, the graph was back in {time.monotonic() - begin:.1f} s, "
+          f"with {group.cpu_seconds():.1f} s of CPU.", flush=True)
+
+
+def measure_replacing(folder, options):
+    group, count = kindred_one(folder, 0), options.vectors // 10
+    server = group.servers[0]
+    server.client()(*CREATE_VECTORS)
+    print(f"\n| {count:,} vectors | CPU, s | recall@10 | hnswlib, built anew |\n| --- | ---: | ---: | ---: |")
+    for seed, name in (("1", "loaded"), ("2", "all replaced")):
+        before = group.cpu_seconds()
+        with subprocess.Popen([VECTOR_LOAD, str(server.port), str(count), seed], text=True,
+                              stdin=subprocess.PIPE, stdout=subprocess.PIPE) as program:
+            assert program.stdout.readline() == "ready\n"
+            settle(group)
+            seconds = group.cpu_seconds() - before
+            recall, _, its_recall, _ = map(float, program.communicate("50 0.001\n")[0].split())
+        print(f"| {name} | {seconds:.1f} | {recall:.3f} | {its_recall:.3f} |", flush=True)
+
+
 def measure_vectors(folder, options):
     group = kindred_one(folder, 0)
     server = group.servers[0]
-    server.client()(*"FT.CREATE vectors SCHEMA v VECTOR HNSW 6 TYPE FLOAT32 DIM 768 DISTANCE_METRIC COSINE".split())
-    with subprocess.Popen([VECTOR_LOAD, str(server.port), str(options.vectors)], text=True,
+    server.client()(*CREATE_VECTORS)
+    with subprocess.Popen([VECTOR_LOAD, str(server.port), str(options.vectors), "1"], text=True,
                           stdin=subprocess.PIPE, stdout=subprocess.PIPE) as program:
         def turn(ef):
             print(ef, options.vectors / 100_000, file=program.stdin, flush=True)
@@ -194,8 +227,7 @@ def measure_vectors(folder, options):
 
         assert program.stdout.readline() == "ready\n"
         settle(group)
-        facts = server.client()("FT.INFO", "vectors")
-        facts = dict(zip(facts[::2], facts[1::2]))
+        facts = vector_facts(server)
         assert facts["vectors_in_memory"], "the graph does not fit into memory"
         print(f"\nStoring and indexing {options.vectors:,} vectors took {group.cpu_seconds():.0f} s of CPU. "
               f"They take {float(facts['vector_index_sz_mb']):.0f} MiB of memory.\n\n"
@@ -205,6 +237,7 @@ def measure_vectors(folder, options):
             recall, rate, its_recall, its_rate = map(median, zip(*(turn(ef) for _ in range(options.rounds))))
             print(f"| {ef} | {recall:.3f} | {its_recall:.3f} | {rate:,.0f} | {its_rate:,.0f} | "
                   f"{rate / its_rate:.2f} |", flush=True)
+    measure_restart(group)
 
 
 def main():
@@ -216,7 +249,7 @@ def main():
     parser.add_argument("--rounds", type=int, default=3, help="default: 3")
     options = parser.parse_args()
     for measure, size in ((measure_documents, options.documents), (measure_texts, options.texts),
-                          (measure_vectors, options.vectors)):
+                          (measure_vectors, options.vectors), (measure_replacing, options.vectors)):
         if size:
             with kindred.temporary_directory() as folder:
                 measure(folder, options)

@@ -3,7 +3,9 @@
 // recall@10 and the queries per second of the server, and those of the library. Both get one query
 // at a time.
 //
-//   vector_load PORT COUNT
+//   vector_load PORT COUNT SEED
+//
+// Another seed gives the same keys other vectors of the same kind.
 
 #include <hiredis/hiredis.h>
 #include <hnswlib/hnswlib.h>
@@ -32,7 +34,7 @@ using Labels = std::vector<size_t>;
 using Reply = std::unique_ptr<redisReply, void (*)(void*)>;
 
 // Like embeddings, they have the length 1 and lie near a space of far fewer dimensions.
-std::vector<Vector> DrawVectors(size_t count) {
+std::vector<Vector> DrawVectors(size_t count, unsigned seed) {
   std::mt19937 random(1);
   std::normal_distribution<float> normal;
   const auto noise = [&] {
@@ -42,6 +44,7 @@ std::vector<Vector> DrawVectors(size_t count) {
   };
   std::vector<Vector> axes(kLatentDimensions), vectors(count);
   std::ranges::generate(axes, noise);
+  if (seed != 1) random.seed(seed);
   for (Vector& vector : vectors) {
     vector = noise();
     for (const Vector& axis : axes) {
@@ -93,8 +96,8 @@ void Measure(const std::vector<Labels>& truth, double seconds,
   std::cout << hits / queries / kNeighbors << ' ' << queries / elapsed << ' ';
 }
 
-void Run(redisContext* server, size_t count) {
-  const std::vector<Vector> vectors = DrawVectors(count + kQueries);
+void Run(redisContext* server, size_t count, unsigned seed) {
+  const std::vector<Vector> vectors = DrawVectors(count + kQueries, seed);
   std::thread writer([&] {
     for (size_t i = 0; i < count; ++i)
       Checked(
@@ -124,8 +127,8 @@ void Run(redisContext* server, size_t count) {
 }  // namespace kindred
 
 int main(int argc, char** argv) {
-  CHECK(argc == 3);
+  CHECK(argc == 4);
   redisContext* const server = redisConnect("127.0.0.1", std::stoi(argv[1]));
-  kindred::Run(server, std::stoul(argv[2]));
+  kindred::Run(server, std::stoul(argv[2]), std::stoul(argv[3]));
   redisFree(server);
 }

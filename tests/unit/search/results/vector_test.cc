@@ -1,7 +1,10 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <bit>
+#include <cmath>
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <string>
 #include <utility>
@@ -9,8 +12,12 @@
 
 #include "base/random.h"
 #include "fmt/format.h"
+#include "index/index_keys.h"
+#include "index/stored_graph.h"
+#include "schema/vector_components.h"
 #include "tests/unit/search/results/search_world.h"
 #include "vectors/hnsw_graph.h"
+#include "vectors/vector_set.h"
 
 namespace kindred::search {
 
@@ -36,6 +43,103 @@ TEST(Vectors, HaveRedisDistancesInEveryTypeAndSize) {
       }
     }
   }
+}
+
+template <typename Half>
+void ExpectRoundingToEven(uint16_t infinity) {
+  const auto bits_of = [](double number) { return std::bit_cast<uint16_t>(Half(number)); };
+  for (uint16_t bits = 0; bits + 1 < infinity; ++bits) {
+    const double low = std::bit_cast<Half>(bits), high = std::bit_cast<Half, uint16_t>(bits + 1);
+    ASSERT_EQ(bits_of(-low), bits | 0x8000);
+    ASSERT_EQ(bits_of((low + high) / 2), bits + bits % 2);
+  }
+  EXPECT_EQ(bits_of(3.4e38), infinity);
+  EXPECT_TRUE(std::isinf(float{std::bit_cast<Half>(infinity)}));
+}
+
+TEST(Vectors, Of16BitsRoundToEvenAndHaveTheirDistances) {
+  ExpectRoundingToEven<Float16>(0x7C00);
+  ExpectRoundingToEven<Bfloat16>(0x7F80);
+  for (const auto& [type, one] : {std::pair("FLOAT16", 0x3C00), {"BFLOAT16", 0x3F80}}) {
+    for (const auto& [metric, distance] : {std::pair("L2", 2700), {"IP", 601}, {"COSINE", 2}}) {
+      SearchWorld world(fmt::format(
+          "ON JSON SCHEMA $ AS v VECTOR FLAT 6 TYPE {} DIM 300 DISTANCE_METRIC {}", type, metric));
+      std::string json = "[-2";
+      for (int i = 1; i < 300; ++i) json += ",-2";
+      world.Json("a", json + "]");
+      const std::string reply =
+          world.Find("*=>[KNN 1 @v $v AS d]", "RETURN 1 d", Blob(std::vector<uint16_t>(300, one)));
+      EXPECT_NEAR(std::stod(Split(reply).back()), distance, 0.01) << type << metric;
+    }
+  }
+}
+
+constexpr const char* kChunks =
+    "ON JSON SCHEMA $[*] AS v VECTOR HNSW 8 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2 EF_CONSTRUCTION "
+    "16";
+
+std::string TwoNearest(SearchWorld& world, float target) {
+  return world.Find("*=>[KNN 2 @v $v AS d]", "RETURN 1 d", Blob<float>({target}));
+}
+
+void SaveGraphs(SearchWorld& world) {
+  while (HasGraphToSave(*world.index(), world.vectors))
+    SaveGraphPart(*world.index(), world.store, world.store, world.vectors);
+}
+
+// Returns whether the graph came from the store: one that is built has to be saved.
+bool RestartRestores(SearchWorld& world) {
+  world.vectors.Retain({});
+  world.IndexAndLoad();
+  return !HasGraphToSave(*world.index(), world.vectors);
+}
+
+TEST(Vectors, OfOneDocumentCountByTheNearest) {
+  SearchWorld world(kChunks);
+  world.Json("a", "[[9],null,[1],[2],[1]]");
+  world.Json("b", "[[3]]");
+  for (const char* malformed : {"[[0],[0,0]]", "[[0],0]", "[[0,null]]"})
+    world.Json(malformed, malformed);
+  const auto check = [&] {
+    EXPECT_EQ(TwoNearest(world, 0), "[2 a [d 1] b [d 9]]");
+    EXPECT_EQ(world.Find("@v:[VECTOR_RANGE 4 $v]", "NOCONTENT", Blob<float>({0})), "[1 a]");
+  };
+  check();
+  world.Index();
+  check();
+  world.IndexAndLoad();
+  check();
+  for (int i = 100; i < 1000; ++i)
+    world.Json(std::to_string(i), fmt::format("[[{0}],[-{0}],[{0}.5]]", i));
+  world.Index();
+  check();
+  SaveGraphs(world);
+  EXPECT_TRUE(RestartRestores(world));
+  check();
+  world.Json("a", "[[2],[7]]");
+  world.Delete("100");
+  world.Index();
+  EXPECT_EQ(TwoNearest(world, 0), "[2 a [d 4] b [d 9]]");
+  EXPECT_EQ(TwoNearest(world, 9), "[2 a [d 4] b [d 36]]");
+  EXPECT_EQ(TwoNearest(world, -100), "[2 101 [d 1] 102 [d 4]]");
+}
+
+TEST(Vectors, InMemoryThatAreNewerThanTheSnapshotDoNotShow) {
+  SearchWorld world(kChunks, 1);
+  world.Json("a", "[[2]]");
+  world.Json("b", "[[3]]");
+  world.IndexAndLoad();
+  for (const char* key : {"a", "new"})
+    world.vectors.SetOf(*world.index(), 0)->Put(key, Blob<float>({0}), {9, Lifetime::kForever});
+  EXPECT_EQ(world.Ask("FT.AGGREGATE", "*=>[KNN 2 @v $v AS d]", "SORTBY 1 @d", Blob<float>({0})),
+            "[2 [d 4] [d 9]]");
+}
+
+TEST(Vectors, AreWithinTheirReturnedDistanceAndNotFilteredByStopWords) {
+  SearchWorld world(kChunks);
+  world.Json("a", "[[0.1]]");
+  for (const char* query : {"@v:[VECTOR_RANGE 0.0100000007078 $v]", "(the)=>[KNN 1 @v $v]"})
+    EXPECT_EQ(world.Find(query, "NOCONTENT", Blob<float>({0})), "[1 a]") << query;
 }
 
 class Graph : public testing::Test {
@@ -117,6 +221,58 @@ TEST_F(Graph, ReusesErasedSlotsAndShrinksWhenMostAre) {
   world_.IndexAndLoad();
   EXPECT_LT(world_.vectors.bytes(), bytes - 1'000'000);
   EXPECT_EQ(Recall(kPoints, ""), 1);
+}
+
+TEST_F(Graph, IsRestoredWithWhatChangedWhileItWasSavedOrRestored) {
+  SaveGraphPart(*world_.index(), world_.store, world_.store, world_.vectors);
+  EXPECT_FALSE(RestartRestores(world_));
+  SaveGraphPart(*world_.index(), world_.store, world_.store, world_.vectors);
+  for (int i = 0; i < kPoints; i += 20) Place(i);
+  world_.Index();
+  SaveGraphs(world_);
+  for (int i = 1; i < kPoints; i += 3) Remove(i);
+  world_.Index();
+  world_.vectors.Retain({});
+  LoadVectors(*world_.index(), 100, world_.store, world_.vectors);
+  for (int i = 2; i < kPoints; i += 20) {
+    Place(i);
+    Remove(i + 1);
+  }
+  world_.IndexAndLoad();
+  EXPECT_FALSE(HasGraphToSave(*world_.index(), world_.vectors));
+  EXPECT_EQ(world_.vectors.SetOf(*world_.index(), 1)->size(), points_.size());
+  EXPECT_GE(Recall(kPoints, "EF_RUNTIME 100"), 0.95);
+}
+
+TEST_F(Graph, IsBuiltAgainIfItsStoredCopyIsDamaged) {
+  SaveGraphs(world_);
+  auto& entries = world_.store.entries;
+  const size_t count = entries.size();
+  const std::string head(IndexKeys(world_.index()->data_id()).Graph(1));
+  // With a right hash: cut off, too many links, a link to itself, and one to no slot.
+  for (const std::vector<uint8_t>& part :
+       std::vector<std::vector<uint8_t>>{{1, 9}, {0, 0, 99}, {0, 0, 1, 0}, {0, 0, 1, 255, 127}}) {
+    std::string& stored = entries.upper_bound(head)->second;
+    stored.clear();
+    ByteWriter(&stored).U64(Hash64(Blob(part)));
+    stored += Blob(part);
+    EXPECT_FALSE(RestartRestores(world_));
+    SaveGraphs(world_);
+  }
+  entries.upper_bound(head)->second.back() ^= 1;
+  EXPECT_FALSE(RestartRestores(world_));
+  EXPECT_GE(Recall(kPoints, "EF_RUNTIME 100"), 0.95);
+  EXPECT_EQ(entries.size(), count);
+}
+
+TEST(Vectors, OfTheLegacyFormatAreStoredAsTheLastReleaseReadsThem) {
+  SearchWorld world(kChunks);
+  world.catalog.SetFormat(1, IndexFormat::kKeyed);
+  world.Json("several", "[[0],[1]]");
+  for (int i = 2; i < 1200; ++i) world.Json(std::to_string(i), fmt::format("[[{}]]", i));
+  world.IndexAndLoad();
+  EXPECT_EQ(TwoNearest(world, 0), "[2 2 [d 4] 3 [d 9]]");
+  EXPECT_FALSE(HasGraphToSave(*world.index(), world.vectors));
 }
 
 TEST(HnswGraph, SurvivesEqualAndHugeVectorsAndBeingEmptied) {
