@@ -155,6 +155,9 @@ def print_text_state(name, cpu_seconds, group, word):
 
 
 def measure_texts(folder, options):
+    if not (os.path.exists(DICTIONARY) and os.path.exists(REDISEARCH)):
+        print("\nBroad queries are left out: they need Debian's dict-gcide and redis-redisearch.")
+        return
     texts = read_texts(options.texts)
     documents = [(f"text:{n}", fields_of(n, *text)) for n, text in enumerate(texts)]
     ours = kindred_three(folder, 0)
