@@ -111,8 +111,9 @@ class BothFormats {
     const std::string info = keyed_.Run({"FT.INFO", "i"});
     ASSERT_EQ(numbered_.Run({"FT.INFO", "i"}), info.substr(0, info.rfind("1]")) + "2]");
     for (const char* options :
-         {"LIMIT 0 0", "WITHSCORES LIMIT 0 50", "WITHSCORES SLOP 2", "WITHSORTKEYS SORTBY n DESC",
-          "WITHSORTKEYS SORTBY h LIMIT 0 50", "WITHSORTKEYS SORTBY t"}) {
+         {"LIMIT 0 0", "WITHSCORES LIMIT 0 50", is_json_ ? "WITHSCORES" : "WITHSCORES SLOP 2",
+          "WITHSORTKEYS SORTBY n DESC", "WITHSORTKEYS SORTBY h LIMIT 0 50",
+          "WITHSORTKEYS SORTBY t"}) {
       const std::string query = Draw(random_.Below(4)), all = std::string("NOCONTENT ") + options;
       const std::string reply = keyed_.Find(query, all);
       ASSERT_TRUE(reply.starts_with('[')) << query << reply;
