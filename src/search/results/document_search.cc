@@ -194,11 +194,9 @@ class DocumentSearch final : public Search {
   void Review(Demand& demand) override { ranking_->Review(documents(), demand); }
 
   Highlighter::Terms MatchedWords(const std::string& key, const std::optional<Document>& document,
-                                  Deadline& deadline) const {
+                                  DocumentCheck& check) const {
     Highlighter::Terms matched;
-    if (!highlighter_) return matched;
-    DocumentCheck check(*index_, query(), {}, deadline);
-    if (check.StillMatches(key, document))
+    if (highlighter_ && check.StillMatches(key, document))
       check.ForEachMatchedWord(
           [&](size_t, const IndexRow::Term& term) { matched.emplace(term.text); });
     return matched;
@@ -268,6 +266,7 @@ class DocumentSearch final : public Search {
 
   void WriteReply(Context&, ReplyWriter& reply) override {
     Deadline deadline;
+    DocumentCheck check(*index_, query(), {}, deadline);
     FieldReader reader;
     const std::vector<Row> rows = ranking_->TakePage();
     const std::optional<Document> unfetched = Document();
@@ -280,7 +279,7 @@ class DocumentSearch final : public Search {
       deadline.Spend(returned_.size());
       results.emplace_back(
           &row, has_content_ && document
-                    ? ContentOf(row, *document, MatchedWords(key, document, deadline), reader)
+                    ? ContentOf(row, *document, MatchedWords(key, document, check), reader)
                     : Content());
       bytes += results.back().second.bytes.size();
       CheckLimit(bytes, kResultBytesMax, "bytes of results");

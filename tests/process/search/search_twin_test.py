@@ -150,6 +150,16 @@ def compare_beside_writers(client, draw, versions, still):
     rows = list(map(as_dict, found[1::2]))
     check(total, rows, [float(row["d"]) for row in rows], distance)
 
+    hybrid = client("ft.hybrid", "hash", *(
+        "SEARCH @body:rain SCORER DISMAX YIELD_SCORE_AS t VSIM @v $v YIELD_SCORE_AS s "
+        "COMBINE LINEAR 6 ALPHA 1 BETA 9 WINDOW 5 LOAD 2 @version @__score PARAMS 2 v").split(), twin.blob(queries.vector))
+    rows = [{name: float(value) for name, value in as_dict(row).items()} for row in hybrid[3]]
+    assert sum("s" in row for row in rows) == 5 and rows == sorted(rows, key=lambda row: -row["__score"]), rows
+    for row in rows:
+        shown = versions[int(row["version"])]
+        expected = ("t" in row) * shown["body"].count("rain") + ("s" in row) * 9 / (1 + distance(shown))
+        assert math.isclose(row["__score"], expected), (row, shown)
+
     # The first reads documents, and the second only the index.
     for load in ("LOAD *", "LOAD 1 @version"):
         for query, value_of in ((text, lambda d: 2 * d["n"]), (knn, distance)):

@@ -33,7 +33,7 @@ TEST(Scorers, FollowTheirFormulas) {
                {"TFIDF.DOCNORM", "0.5 0.0625 "},
                {"DISMAX", "2 1 "},
                {"DOCSCORE", "0.5 0.5 "}}) {
-      EXPECT_EQ(scores(content + " SCORER " + scorer), expected) << scorer;
+      EXPECT_EQ(scores(fmt::format("{} SCORER {}", content, scorer)), expected) << scorer;
     }
     world.Index();
   }
