@@ -233,7 +233,8 @@ class DocumentSearch final : public Search {
       if (const std::optional<size_t> field = index_->FindField(identifier))
         identifier = index_->fields[*field].identifier;
       if (const std::optional<std::string> text = TextOf(document, identifier, matched, reader))
-        add(name, *text);
+        return add(name, *text);
+      if (identifier == "__key") add(name, row[0].text);
     };
     for (const Projection& item : returned_) add_property(item.identifier, item.name);
     if (!returned_.empty()) return content;
@@ -241,6 +242,9 @@ class DocumentSearch final : public Search {
     for (const VectorClause& clause : query().vectors) {
       if (!clause.distance_name.empty()) add_property(clause.distance_name, clause.distance_name);
     }
+    if (sort_by_ && index_->FindField(*sort_by_) &&
+        FieldReader::FindInHash(document, *sort_by_) == nullptr)
+      add_property(*sort_by_, *sort_by_);
     for (const Document::HashField& field : document.fields) {
       if (highlighter_ && highlighter_->Find(field.name) != nullptr) {
         add(field.name, TextOf(document, field.name, matched, reader).value_or(""));
@@ -249,7 +253,6 @@ class DocumentSearch final : public Search {
       }
     }
     if (document.type == DocumentType::kJson) {
-      if (sort_by_ && index_->FindField(*sort_by_)) add_property(*sort_by_, *sort_by_);
       const std::string whole = JsonText(JsonValue(document.json));
       returns_all_values_ ? add("$", "[" + whole + "]") : add("$", whole);
     }

@@ -59,6 +59,13 @@ def test(holds):
     return lambda document: 0 if holds(document) else None
 
 
+def negated(part):
+    """Two negations cancel, so that the score comes back."""
+    opposite = test(lambda document: part(document) is None)
+    opposite.negates = part
+    return getattr(part, "negates", opposite)
+
+
 def joined(needed, *parts):
     """`needed` is any or all."""
     def score(document):
@@ -130,4 +137,4 @@ class Queries:
         return self.draw.choice((
             (f"({left} {right})", joined(all, a, b)), (f"({left} | {right})", joined(any, a, b)),
             (f"({left} ~{right})", joined(all, a, lambda d: b(d) or 0)),
-            (f"-({left})", test(lambda d: a(d) is None))))
+            (f"-({left})", negated(a))))

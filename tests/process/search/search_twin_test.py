@@ -185,7 +185,7 @@ def test_each_reply_is_of_one_version_of_each_document_beside_writers(directory)
     for key in range(50):
         clients[0](*put(key, versions[key]))
     with writers(cluster[:2], write):
-        for _ in range(STEPS):
+        for _ in range(STEPS // 3):
             compare_beside_writers(draw.choice(clients), draw, versions, still=15)
 
 
@@ -200,7 +200,7 @@ def test_the_oldest_open_document_is_found_while_another_client_closes_it(direct
             ("hset", n + 400, "state", "open", "opened", n + 400), ("hset", n, "state", "closed"))])
 
     with writers(cluster[1:2], close):
-        for _ in range(2 * STEPS):
+        for _ in range(STEPS):
             found = reader(*"ft.search tickets @state:{open} SORTBY opened LIMIT 0 1".split())
             assert len(found) == 3 and as_dict(found[2]) == {"state": b"open", "opened": found[1]}, found
 

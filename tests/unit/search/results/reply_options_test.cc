@@ -66,6 +66,13 @@ TEST(Highlight, TakesSingleStringsOfJson) {
             "ERR HIGHLIGHT on JSON needs RETURN, and DIALECT 1 or 2");
 }
 
+TEST(Fields, IncludeTheKeyOnRequestAndTheNameThatIsSortedBy) {
+  SearchWorld world("SCHEMA n AS m NUMERIC");
+  world.Hash("a", {"n", "1"});
+  EXPECT_EQ(world.Find("*", "RETURN 3 __key AS k"), "[1 a [k a]]");
+  EXPECT_EQ(world.Find("*", "SORTBY m"), "[1 a [m 1 n 1]]");
+}
+
 TEST(Dialect3, ReturnsAllValuesOfAPath) {
   SearchWorld world("ON JSON SCHEMA $.l[*] AS l NUMERIC $.t AS t TAG $.n AS n NUMERIC SORTABLE");
   world.Json("a", R"({"l":[1,2],"t":"x","n":3})");
