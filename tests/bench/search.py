@@ -19,6 +19,7 @@ from statistics import median
 
 sys.dont_write_bytecode = True
 from servers import KVROCKS, Group, Kvrocks, kindred, kindred_one, kindred_three  # noqa: E402
+from http_client import request  # noqa: E402  (servers sets the path)
 
 VECTOR_LOAD = os.environ.get("KINDRED_VECTOR_LOAD", "build/tests/bench/vector_load")
 CREATE = "FT.CREATE docs ON HASH PREFIX 1 doc: SCHEMA owner TAG kind TAG price NUMERIC".split()
@@ -31,12 +32,16 @@ REDISEARCH = "/usr/lib/redis/modules/redisearch.so"
 TEXT_SCHEMA = "SCHEMA title TEXT body TEXT half TAG size NUMERIC SORTABLE".split()
 
 
+def has_marks(server):
+    return type(server) is kindred.Server and b"_index_backlog_keys 0\n" not in request(server, "GET", "/metrics").body
+
+
 def settle(group):
     """Waits until indexing and compactions have ended."""
     def is_idle():
         before = group.cpu_seconds()
         time.sleep(0.5)
-        return group.cpu_seconds() - before < 0.05
+        return group.cpu_seconds() - before < 0.05 and not any(map(has_marks, group.servers))
     kindred.wait_until(is_idle, 1800, "the server is idle")
 
 

@@ -31,6 +31,11 @@ constexpr size_t kRequeuedInTickMax = 16;
 constexpr size_t kLoadedVectorsMax = 64;
 constexpr uint64_t kIndexerStuckMs = 5000;
 
+bool HasGraph(const DbIndex& index) {
+  return std::ranges::any_of(index.definition->fields,
+                             [](const search::Field& field) { return field.vector.is_hnsw; });
+}
+
 }  // namespace
 
 Indexer::Indexer(const Deps& deps)
@@ -309,7 +314,9 @@ void Indexer::End(const Turn& turn) {
 // The size of the next step, after one of `keys` that has made so many changes.
 size_t Indexer::FittedKeys(size_t before, size_t keys, size_t changes, const Turn& turn) const {
   if (keys < kStepKeysMin) return before;
-  const size_t by_time = keys * kStepMsMax / (turn.now_ms - begun_ms_ + 1);
+  size_t by_time = keys * kStepMsMax / (turn.now_ms - begun_ms_ + 1);
+  // The keys of a step share blocks. Smaller steps would make a busy node still busier.
+  if (std::ranges::none_of(indexes_, HasGraph)) by_time = std::max(by_time, kGatheredKeys);
   const size_t by_changes = keys * kStepChangesMax / (changes + 1);
   return std::clamp(std::min({by_time, by_changes, 2 * before}), kStepKeysMin, kStepKeysMax);
 }

@@ -39,8 +39,10 @@ void ApplyChanges(std::string_view before, std::span<const BlockChange> changes,
                   std::string* after) {
   after->clear();
   ByteWriter out(after);
-  size_t next = 0;
+  size_t next = 0, next_before = 0;                 // the offsets that a gap of 0 stands for
+  const char *run = before.data(), *run_end = run;  // of entries that keep their bytes
   const auto write = [&](const BlockChange& entry) {
+    after->append(std::exchange(run, run_end), run_end);
     if (!entry.is_set) return;
     out.U8(entry.offset - std::exchange(next, entry.offset + 1));
     out.Bytes(entry.value);
@@ -48,9 +50,18 @@ void ApplyChanges(std::string_view before, std::span<const BlockChange> changes,
   auto change = changes.begin();
   ForEachInBlock(before, [&](size_t offset, std::string_view value) {
     while (change != changes.end() && change->offset < offset) write(*change++);
-    if (change == changes.end() || change->offset != offset) write({offset, true, value});
+    const bool stays = change == changes.end() || change->offset != offset;
+    if (stays && next == next_before) {
+      next = offset + 1;
+    } else {
+      write({offset, stays, value});
+      run = value.data() + value.size();
+    }
+    run_end = value.data() + value.size();
+    next_before = offset + 1;
   });
   std::for_each(change, changes.end(), write);
+  after->append(run, run_end);
 }
 
 }  // namespace

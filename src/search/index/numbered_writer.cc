@@ -13,7 +13,9 @@ namespace {
 // A change of more words than these, and than a share of all, retires the number.
 constexpr size_t kWordsInPlaceMax = 8;
 constexpr size_t kPostingsPerChangeInPlace = 4;
-constexpr uint64_t kWordsPerRetiredWord = 4;
+constexpr uint64_t kWordsPerRetiredWord = 2;
+// So much more is purged to finish a block, whose postings would otherwise be written again.
+constexpr uint64_t kExtraPurgedWeightMax = 32768;
 // With so many numbers for each document, the search for free ones begins again at 0.
 constexpr uint64_t kNumbersPerDocument = 2;
 
@@ -132,10 +134,14 @@ void NumberedWriter::PurgeDownTo(uint64_t weight_max) {
   std::vector<std::string> purged;
   const auto purge = [&](std::string_view key, std::string_view entry) {
     const uint64_t number = ByteReader(key.substr(prefix.size())).U64();
+    const bool is_in_same_block =
+        number / kPostingBlockSize == (state_.next_purged - 1) / kPostingBlockSize;
+    if (state_.retired_weight + (is_in_same_block ? kExtraPurgedWeightMax : 0) <= weight_max)
+      return false;
     Purge(number, entry);
     state_.next_purged = number + 1;
     purged.emplace_back(key);
-    return is_due();
+    return true;
   };
   if (is_due()) reader_.Scan(middle, PrefixEnd(prefix), purge);
   if (is_due()) reader_.Scan(prefix, middle, purge);

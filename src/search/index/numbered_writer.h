@@ -4,7 +4,7 @@
 // is made in place. To delete or replace a text in place would rewrite a block for each word, so
 // its number is *retired* instead: the postings of its words stay, and the new text gets another
 // number. Retired numbers are purged in their order, and so again many to a block, whenever they
-// have more than a quarter as many words as the documents. Then they are free again.
+// have more than half as many words as the documents. Then they are free again.
 //
 // A value on the stack of one thread, which its arguments outlive.
 #ifndef KINDRED_INDEX_NUMBERED_WRITER_H_
