@@ -76,6 +76,7 @@ set(KINDRED_LONG
   s3_providers:*before_they_expire*,*as_r2*,*b2_has*
   script_keyspace:*many_keys_on_three*,*many_keys_of_one_slot
   search_cluster:*joins_or*,*frees_its*
+  search_twin:*one_version*
   sites:*repairs_a_node*,*large_hash*,*combines_keys*,*home_site_of_three,*second_site*
   staged_copies:*restore_is_staged*,*survives_the_death*,*keeps_changing*
   streams:*redis_8
