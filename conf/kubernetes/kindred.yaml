@@ -229,24 +229,33 @@ spec:
             - {name: cluster, containerPort: 6479}
             - {name: peer, containerPort: 6579}
             - {name: http, containerPort: 6679}
-          # Before it catches up, a node has an hour to open its store and to reach a majority.
-          startupProbe:
-            exec:
-              command: [bash, /opt/kindred/lifecycle.sh, has-started, "600"]
-            periodSeconds: 2
-            timeoutSeconds: 10
-            failureThreshold: 2100
           livenessProbe:
-            httpGet: {path: /health/live, port: http, scheme: HTTP}
-            periodSeconds: 10
-            timeoutSeconds: 5
             failureThreshold: 6
+            httpGet:
+              path: /health/live
+              port: http
+              scheme: HTTP
+            periodSeconds: 10
             terminationGracePeriodSeconds: 60
+            timeoutSeconds: 5
           readinessProbe:
-            httpGet: {path: /health/serving, port: http, scheme: HTTP}
+            failureThreshold: 2
+            httpGet:
+              path: /health/serving
+              port: http
+              scheme: HTTP
             periodSeconds: 2
             timeoutSeconds: 2
-            failureThreshold: 2
+          startupProbe:
+            exec:
+              command:
+              - bash
+              - /opt/kindred/lifecycle.sh
+              - has-started
+              - "600"
+            failureThreshold: 2100
+            periodSeconds: 2
+            timeoutSeconds: 10
           lifecycle:
             preStop:
               exec:

@@ -30,8 +30,14 @@ CUSTOMARY = {
     "extraEnv": [{"name": "TZ", "value": "UTC"}], "extraVolumes": [{"name": "acl", "secret": {"secretName": "acl"}}],
     "extraVolumeMounts": [{"name": "acl", "mountPath": "/acl"}], "extraContainers": [{"name": "side", "image": "side"}],
     "extraInitContainers": [{"name": "init", "image": "init"}],
+    "networkPolicy": {"ingress": [{"from": [{"podSelector": {"matchLabels": {"app": "web"}}}]}],
+                      "egress": [{"ports": [{"port": 443}]}]},
+    "startupProbe": {"periodSeconds": 1}, "livenessProbe": {"enabled": False},
+    "readinessProbe": {"customProbe": {"tcpSocket": {"port": "redis"}}},
+    "storage": {"labels": {"a": "b"}, "annotations": {"c": "d"}, "accessModes": ["ReadWriteOncePod"]},
+    "persistentVolumeClaimRetentionPolicy": {"whenScaled": "Delete"},
     "service": {"type": "LoadBalancer", "labels": {"open": "yes"}, "nodePort": 30379, "loadBalancerClass": "a.example/b",
-                "loadBalancerSourceRanges": ["192.0.2.0/24"]},
+                "loadBalancerSourceRanges": ["192.0.2.0/24"], "appProtocol": "redis"},
     "backup": {"enabled": True, "destination": "s3://bucket/a", "podLabels": {"mesh": "off"}}}
 
 
@@ -94,6 +100,48 @@ def test_the_customary_values_reach_their_places_and_leave_the_selectors_alone(_
     service = objects["Service", "kindred-client"]["spec"]
     assert (service["ports"][0]["nodePort"], service["loadBalancerSourceRanges"]) == (30379, ["192.0.2.0/24"])
     assert ("StatefulSet", "shop-cache") in render({"nameOverride": "cache"}, "shop")
+
+
+def test_a_network_policy_never_cuts_off_the_nodes_or_the_backup(_):
+    key, nodes = ("NetworkPolicy", "kindred"), [{"podSelector": {"matchLabels": {"app": "kindred"}}}]
+    own = CUSTOMARY["networkPolicy"]
+    assert key not in render({}) and key not in render({"networkPolicy": {**own, "enabled": False}})
+    policy = render({"networkPolicy": {"enabled": True}})[key]["spec"]
+    assert policy["policyTypes"] == ["Ingress"]
+    assert policy["ingress"] == [{"from": nodes}, {"ports": [{"port": port} for port in (6379, 6479, 6679)]}]
+    policy = render(CUSTOMARY)[key]["spec"]
+    assert [rule["from"][0]["podSelector"]["matchLabels"]["app"] for rule in policy["ingress"]] == ["kindred", "kindred-backup", "web"]
+    peers, dns, *rest = policy["egress"]
+    assert (peers, dns["ports"][0]["port"], rest, policy["policyTypes"]) == ({"to": nodes}, 53, own["egress"], ["Ingress", "Egress"])
+
+
+def test_probes_are_tuned_replaced_or_left_out(_):
+    usual, own = (pod_of(values)["containers"][0] for values in ({}, CUSTOMARY))
+    assert own["startupProbe"] == {**usual["startupProbe"], "periodSeconds": 1, "failureThreshold": 4200}
+    assert "livenessProbe" not in own and own["readinessProbe"] == {"tcpSocket": {"port": "redis"}}
+    tuned = pod_of({"livenessProbe": {"enabled": True, "timeoutSeconds": 9}})["containers"][0]
+    assert tuned["livenessProbe"] == {**usual["livenessProbe"], "timeoutSeconds": 9}
+
+
+def test_values_of_volumes_monitoring_and_the_tls_secret_are_passed_on(_):
+    rule = {"action": "labeldrop", "regex": "a"}
+    objects = render({
+        **CUSTOMARY, "podDisruptionBudget": {"unhealthyPodEvictionPolicy": "AlwaysAllow"},
+        "tls": {"existingSecret": "t", "authClients": True, "serverPublicKey": "a.pem", "serverKey": "b.pem", "caPublicKey": "c.pem"},
+        "serviceMonitor": {"enabled": True, "relabelings": [rule], "metricRelabelings": [rule], "sampleLimit": 2_000_000}})
+    for key in (("StatefulSet", "kindred"), ("CronJob", "kindred-backup"), ("ServiceMonitor", "kindred")):
+        assert all(f"{name}.pem" in str(objects[key]) for name in "abc"), key
+    nodes, monitor, budget = (objects[kind, "kindred"]["spec"] for kind in ("StatefulSet", "ServiceMonitor", "PodDisruptionBudget"))
+    (claim,), (endpoint,) = nodes["volumeClaimTemplates"], monitor["endpoints"]
+    assert claim["metadata"] == {"name": "data", "labels": {"a": "b"}, "annotations": {"c": "d"}}
+    assert claim["spec"]["accessModes"] == ["ReadWriteOncePod"]
+    assert nodes["persistentVolumeClaimRetentionPolicy"] == {"whenScaled": "Delete"}
+    assert endpoint["relabelings"][2:] == endpoint["metricRelabelings"] == [rule]
+    assert (monitor["sampleLimit"], budget["unhealthyPodEvictionPolicy"]) == (2_000_000, "AlwaysAllow")
+
+
+def test_the_image_of_an_earlier_release_gets_no_option_that_it_lacks(_):
+    assert "--join-quorum=all" not in pod_of({"image": {"tag": "0.2.0"}})["containers"][0]["args"]
 
 
 def test_all_pods_are_seeds_and_growth_restarts_none(_):

@@ -48,6 +48,11 @@ storage:
   size: 10Gi
   # Empty means the default class.
   className: ""
+  accessModes: [ReadWriteOnce]
+  labels: {}
+  annotations: {}
+# As in a StatefulSet. By default no volume is ever deleted.
+persistentVolumeClaimRetentionPolicy: {}
 
 auth:
   # Empty means a random one, which upgrades keep.
@@ -63,8 +68,11 @@ auth:
   configKey: ""
 
 tls:
-  # A secret with tls.crt, tls.key and ca.crt. It turns on TLS for clients, nodes and HTTP.
+  # A secret with the three keys below. It turns on TLS for clients, nodes and HTTP.
   existingSecret: ""
+  serverPublicKey: tls.crt
+  serverKey: tls.key
+  caPublicKey: ca.crt
   # Whether clients need a certificate.
   authClients: false
   # Seconds between checks for a renewed certificate; 0 means never.
@@ -84,6 +92,22 @@ rollout:
   # How long a pod that is to stop waits for the cluster to be whole. It then stops all the same.
   stopWaitSeconds: 1800
 
+# Each takes a probe's timings, as in {timeoutSeconds: 20}, or `enabled: false`, or a whole probe
+# as `customProbe`. Rollouts are safe only with the chart's own startup and readiness checks.
+startupProbe: {}
+livenessProbe: {}
+readinessProbe: {}
+
+# There is a policy if it has rules, unless `enabled` is given. It always lets the nodes reach each
+# other and DNS, and the backup job reach the nodes.
+networkPolicy:
+  # Rules for clients and Prometheus. Empty means that all ports but the peer port are open.
+  ingress: []
+  # Empty means no limit.
+  egress: []
+  labels: {}
+  annotations: {}
+
 # The service for clients.
 service:
   type: ClusterIP
@@ -92,6 +116,7 @@ service:
   clusterIP: ""
   # Of the port 6379; 0 means any.
   nodePort: 0
+  appProtocol: ""
   loadBalancerClass: ""
   loadBalancerSourceRanges: []
 
@@ -100,8 +125,17 @@ serviceMonitor:
   enabled: false
   interval: 15s
   labels: {}
+  annotations: {}
+  scrapeTimeout: ""
+  honorLabels: false
+  relabelings: []
+  metricRelabelings: []
+  podTargetLabels: []
+  sampleLimit: 0
+  targetLimit: 0
 alerts:
   enabled: false
+  annotations: {}
   labels: {}
 
 backup:
@@ -128,6 +162,7 @@ backup:
 
 podDisruptionBudget:
   enabled: true
+  unhealthyPodEvictionPolicy: ""
 
 # For all objects and pods. The chart's own labels cannot be replaced.
 commonLabels: {}

@@ -114,3 +114,33 @@ securityContext:
   capabilities: {drop: [ALL]}
   {{- end }}
 {{- end -}}
+
+{{/* Before it catches up, a node has an hour to open its store and to reach a majority. */}}
+{{- define "kindred.defaultProbes" -}}
+{{- $scheme := empty .Values.tls.existingSecret | ternary "HTTP" "HTTPS" -}}
+{{- $period := (.Values.startupProbe).periodSeconds | default 2 -}}
+startupProbe:
+  exec:
+    command: [bash, /opt/kindred/lifecycle.sh, has-started, "{{ int .Values.rollout.catchUpSeconds }}"]
+  periodSeconds: {{ $period }}
+  timeoutSeconds: 10
+  failureThreshold: {{ div (add .Values.rollout.catchUpSeconds 3600) $period }}
+livenessProbe:
+  httpGet: {path: /health/live, port: http, scheme: {{ $scheme }}}
+  periodSeconds: 10
+  timeoutSeconds: 5
+  failureThreshold: 6
+  terminationGracePeriodSeconds: 60
+readinessProbe:
+  httpGet: {path: /health/serving, port: http, scheme: {{ $scheme }}}
+  periodSeconds: 2
+  timeoutSeconds: 2
+  failureThreshold: 2
+{{- end -}}
+
+{{/* The keys of the TLS secret. */}}
+{{- define "kindred.tlsKeys" -}}
+cert: {{ .Values.tls.serverPublicKey | default "tls.crt" | quote }}
+key: {{ .Values.tls.serverKey | default "tls.key" | quote }}
+ca: {{ .Values.tls.caPublicKey | default "ca.crt" | quote }}
+{{- end -}}

@@ -1,5 +1,6 @@
 {{- if .Values.backup.enabled }}
 {{- $name := include "kindred.fullname" . }}
+{{- $tlsKeys := include "kindred.tlsKeys" . | fromYaml }}
 {{- $tls := .Values.tls.existingSecret }}
 apiVersion: batch/v1
 kind: CronJob
@@ -35,9 +36,9 @@ spec:
                 - --keep={{ int .Values.backup.keep }}
                 {{- if $tls }}
                 - --tls
-                - --cacert=/run/secrets/tls/ca.crt
-                - --cert=/run/secrets/tls/tls.crt
-                - --key=/run/secrets/tls/tls.key
+                - --cacert=/run/secrets/tls/{{ $tlsKeys.ca }}
+                - --cert=/run/secrets/tls/{{ $tlsKeys.cert }}
+                - --key=/run/secrets/tls/{{ $tlsKeys.key }}
                 {{- end }}
                 {{- range .Values.backup.extraArgs }}
                 - {{ include "kindred.literal" . }}

@@ -6,6 +6,9 @@ metadata:
   labels: {{- include "kindred.labels" . | nindent 4 }}
 spec:
   maxUnavailable: 1
+  {{- with (.Values.podDisruptionBudget).unhealthyPodEvictionPolicy }}
+  unhealthyPodEvictionPolicy: {{ . }}
+  {{- end }}
   selector:
     matchLabels: {{- include "kindred.selector" . | nindent 6 }}
 {{- end }}

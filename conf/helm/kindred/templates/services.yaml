@@ -32,6 +32,6 @@ spec:
   {{- end }}
   selector: {{- include "kindred.selector" . | nindent 4 }}
   ports:
-    - {name: redis, port: 6379{{ with .Values.service.nodePort }}, nodePort: {{ int . }}{{ end }}}
+    - {name: redis, port: 6379{{ with .Values.service.nodePort }}, nodePort: {{ int . }}{{ end }}{{ with .Values.service.appProtocol }}, appProtocol: {{ quote . }}{{ end }}}
     - {name: cluster, port: 6479}
     - {name: http, port: 6679}

@@ -1,4 +1,5 @@
 {{- $name := include "kindred.fullname" . }}
+{{- $tlsKeys := include "kindred.tlsKeys" . | fromYaml }}
 {{- $tls := .Values.tls.existingSecret }}
 {{- $scheme := empty $tls | ternary "HTTP" "HTTPS" -}}
 apiVersion: apps/v1
@@ -78,9 +79,9 @@ spec:
             - --tls-port=6379
             - --tls-cluster-port=6479
             - --tls-cluster=yes
-            - --tls-cert-file=/run/secrets/tls/tls.crt
-            - --tls-key-file=/run/secrets/tls/tls.key
-            - --tls-ca-cert-file=/run/secrets/tls/ca.crt
+            - --tls-cert-file=/run/secrets/tls/{{ $tlsKeys.cert }}
+            - --tls-key-file=/run/secrets/tls/{{ $tlsKeys.key }}
+            - --tls-ca-cert-file=/run/secrets/tls/{{ $tlsKeys.ca }}
             - --tls-auth-clients={{ ternary "yes" "no" .Values.tls.authClients }}
             - --tls-auto-reload-interval={{ dig "autoReloadInterval" 10 .Values.tls | int }}
             {{- else }}
@@ -91,8 +92,11 @@ spec:
             # By this name, a pod that has lost its volume takes its own place again.
             - --advertise-host=$(POD_NAME).$(HEADLESS_SERVICE)
             - --join=$(SEEDS)
+            {{- /* The images of earlier releases lack this option. */}}
+            {{- if not (has .Values.image.tag (list "0.2.0" "0.3.0")) }}
             # Pods with empty volumes found no second cluster while a pod with data is down.
             - --join-quorum=all
+            {{- end }}
             - --threads=$(POD_CPUS)
             - {{ get .Values.options "http-hosts" | default "" | printf "--http-hosts=%[1]s *.%[1]s %[1]s-client *.svc *.svc.%[2]s %[3]v" $name (.Values.clusterDomain | default "cluster.local") | trim | include "kindred.literal" }}
             {{- if .Values.zones.enabled }}
@@ -143,24 +147,12 @@ spec:
             - {name: cluster, containerPort: 6479}
             - {name: peer, containerPort: 6579}
             - {name: http, containerPort: 6679}
-          # Before it catches up, a node has an hour to open its store and to reach a majority.
-          startupProbe:
-            exec:
-              command: [bash, /opt/kindred/lifecycle.sh, has-started, "{{ int .Values.rollout.catchUpSeconds }}"]
-            periodSeconds: 2
-            timeoutSeconds: 10
-            failureThreshold: {{ div (add .Values.rollout.catchUpSeconds 3600) 2 }}
-          livenessProbe:
-            httpGet: {path: /health/live, port: http, scheme: {{ $scheme }}}
-            periodSeconds: 10
-            timeoutSeconds: 5
-            failureThreshold: 6
-            terminationGracePeriodSeconds: 60
-          readinessProbe:
-            httpGet: {path: /health/serving, port: http, scheme: {{ $scheme }}}
-            periodSeconds: 2
-            timeoutSeconds: 2
-            failureThreshold: 2
+          {{- range $kind, $probe := include "kindred.defaultProbes" . | fromYaml }}
+          {{- $own := get $.Values $kind | default dict }}
+          {{- if dig "enabled" true $own }}
+          {{ $kind }}: {{- $own.customProbe | default (omit $own "enabled" "customProbe" | mergeOverwrite $probe) | toYaml | nindent 12 }}
+          {{- end }}
+          {{- end }}
           {{- if ge (int .Values.nodes) 3 }}
           lifecycle:
             preStop:
@@ -197,11 +189,19 @@ spec:
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
+  {{- with .Values.persistentVolumeClaimRetentionPolicy }}
+  persistentVolumeClaimRetentionPolicy: {{ toJson . }}
+  {{- end }}
   volumeClaimTemplates:
     - metadata:
         name: data
+        {{- range $field, $value := pick .Values.storage "labels" "annotations" }}
+        {{- with $value }}
+        {{ $field }}: {{ toJson . }}
+        {{- end }}
+        {{- end }}
       spec:
-        accessModes: [ReadWriteOnce]
+        accessModes: [{{ .Values.storage.accessModes | default (list "ReadWriteOnce") | join ", " }}]
         {{- with .Values.storage.className }}
         storageClassName: {{ quote . }}
         {{- end }}
