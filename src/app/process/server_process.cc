@@ -421,7 +421,13 @@ void ServerProcess::ReloadChangedTlsFiles() {
   const int64_t interval_s = config.GetNumber("tls-auto-reload-interval");
   if (interval_s == 0 || ++seconds_since_tls_check_ < interval_s) return;
   seconds_since_tls_check_ = 0;
-  if (tls_.HaveFilesChanged(TlsSettingsOf(config))) server_->ReloadTls().IgnoreError();
+  const TlsSettings settings = TlsSettingsOf(config);
+  if (!tls_.HaveFilesChanged(settings)) return;
+  if (const absl::Status dates = CheckCertificateDates(settings); !dates.ok()) {
+    Log(LogLevel::kWarning, "the TLS configuration is unchanged: {}", std::string(dates.message()));
+    return;
+  }
+  server_->ReloadTls().IgnoreError();
 }
 
 // A cluster client reads a new slot map when it gets MOVED. Not all do so at a dead address.

@@ -231,6 +231,23 @@ TlsSettings TlsSettingsOf(const Config& config) {
   return settings;
 }
 
+absl::Status CheckCertificateDates(const TlsSettings& settings) {
+  for (const std::string& file :
+       {settings.cert_file, settings.peers ? settings.client_cert_file : ""}) {
+    const NewContext context(SSL_CTX_new(TLS_method()), &SSL_CTX_free);
+    CHECK(context != nullptr);
+    const bool is_read = SSL_CTX_use_certificate_chain_file(context.get(), file.c_str()) == 1;
+    ERR_clear_error();
+    if (!is_read) continue;
+    const X509* certificate = SSL_CTX_get0_certificate(context.get());
+    if (X509_cmp_current_time(X509_get0_notBefore(certificate)) > 0)
+      return Refuse(file + " is not valid yet");
+    if (X509_cmp_current_time(X509_get0_notAfter(certificate)) < 0)
+      return Refuse(file + " has expired");
+  }
+  return absl::OkStatus();
+}
+
 TlsContext::~TlsContext() {
   SSL_CTX_free(context_);
   SSL_CTX_free(dialing_context_);

@@ -46,6 +46,10 @@ struct TlsSettings {
 
 TlsSettings TlsSettingsOf(const Config& config);
 
+// Fails if a certificate of this node in the files has expired, or is not valid yet. Other faults
+// are left to TlsContext::Configure.
+absl::Status CheckCertificateDates(const TlsSettings& settings);
+
 class TlsContext {
  public:
   TlsContext() = default;
