@@ -34,13 +34,14 @@ absl::Status BadUrl() {
 }  // namespace
 
 bool IsRedisUrl(std::string_view text) {
-  return text.starts_with("redis://") || text.starts_with("rediss://");
+  return text.starts_with("redis://") || text.starts_with("rediss://") ||
+         text.starts_with("valkey://") || text.starts_with("valkeys://");
 }
 
 absl::StatusOr<RedisUrl> ParseRedisUrl(std::string_view text) {
   if (!IsRedisUrl(text)) return BadUrl();
   RedisUrl url;
-  url.tls = text.starts_with("rediss");
+  url.tls = text.starts_with("rediss") || text.starts_with("valkeys");
   text.remove_prefix(text.find("//") + 2);
   if (const size_t at = text.rfind('@'); at != std::string_view::npos) {
     const std::string_view login = text.substr(0, at);
@@ -78,7 +79,7 @@ absl::StatusOr<RedisUrl> ResolveRedisUrl(std::string_view text, const std::strin
 
 absl::Status WithUrlOptions(const absl::Status& error, const std::string& role) {
   const std::string prefix = " --" + role + "-";
-  return {error.code(), absl::StrReplaceAll(error.message(), {{"say --tls", "use rediss://"},
+  return {error.code(), absl::StrReplaceAll(error.message(), {{"use --tls", "use rediss://"},
                                                               {"leave out --tls", "use redis://"},
                                                               {" --", prefix}})};
 }

@@ -14,7 +14,7 @@ constexpr uint64_t kSmallKeyBytesMax = uint64_t{64} << 10;
 constexpr uint64_t kCopyBatchBytes = uint64_t{512} << 10;
 constexpr size_t kLargeKeysOfPassMax = 1000;
 constexpr std::chrono::milliseconds kIdleLanePause(10);
-// The target may close idle connections after a second, and that would cost a full copy.
+// The target may close idle connections after a second, and that would cost a full pass.
 constexpr uint64_t kIdleLaneDisconnectMs = 500;
 
 static_assert(kExportScratchKeys.size() == LargeKeyQueue::kLanes);
@@ -36,7 +36,7 @@ void CopyScheduler::Start() {
 }
 
 absl::Status CopyScheduler::Copy(int64_t db, const std::vector<std::string>& names,
-                                 uint64_t since_ms, bool is_of_pass) {
+                                 uint64_t since_ms, CopyCause cause) {
   if (names.empty()) return absl::OkStatus();
   auto keys = copier_.Measure(db, names);
   if (!keys.ok()) return keys.status();
@@ -46,16 +46,19 @@ absl::Status CopyScheduler::Copy(int64_t db, const std::vector<std::string>& nam
     for (; key != keys->end() && bytes < kCopyBatchBytes; ++key) {
       if (!HasPlaceInTarget(db, *key)) continue;
       if (key->bytes > kSmallKeyBytesMax || large_.Contains({db, key->name})) {
-        AddLarge(db, *key, since_ms);
+        AddLarge(db, *key, since_ms, cause != CopyCause::kComparison);
       } else {
         bytes += std::max<uint64_t>(key->bytes, key->name.size());
         batch.push_back(std::move(*key));
       }
     }
+    if (cause == CopyCause::kComparison) {
+      if (const auto read = copier_.DropEqual(db, batch); !read.ok()) return read.status();
+    }
     const auto rest = copier_.CopyWhole(db, batch);
     if (!rest.ok()) return rest.status();
-    for (const MeasuredKey& each : *rest) AddLarge(db, each, since_ms);
-    if (is_of_pass) pass_due_ = Reserve(bytes);
+    for (const MeasuredKey& each : *rest) AddLarge(db, each, since_ms, /*needs_copy=*/true);
+    if (cause != CopyCause::kChange) pass_due_ = Reserve(bytes);
   }
   return absl::OkStatus();
 }
@@ -70,8 +73,9 @@ bool CopyScheduler::HasPlaceInTarget(int64_t db, const MeasuredKey& key) {
   return false;
 }
 
-void CopyScheduler::AddLarge(int64_t db, const MeasuredKey& key, uint64_t since_ms) {
-  large_.Add({db, key.name}, key.bytes > kWholeKeyBytesMax ? 1 : 0, since_ms);
+void CopyScheduler::AddLarge(int64_t db, const MeasuredKey& key, uint64_t since_ms,
+                             bool needs_copy) {
+  large_.Add({db, key.name}, key.bytes > kWholeKeyBytesMax ? 1 : 0, since_ms, needs_copy);
 }
 
 bool CopyScheduler::HasRoomForPass() const {
@@ -94,6 +98,16 @@ absl::Status CopyScheduler::RunLane(size_t lane) {
     const auto key = large_.Begin(lane, SteadyTimeMs());
     if (!key.has_value()) {
       std::this_thread::sleep_for(kIdleLanePause);
+      continue;
+    }
+    if (!large_.TakeNeedsCopy(*key)) {
+      busy_ms = SteadyTimeMs();  // The target is idle while the source is read.
+      auto differing = copier.Measure(key->first, {key->second});
+      const auto bytes =
+          differing.ok() ? copier.DropEqual(key->first, *differing) : differing.status();
+      if (!bytes.ok()) return bytes.status();
+      wait_for_rate(*bytes);
+      large_.End(*key, differing->empty(), SteadyTimeMs());
       continue;
     }
     absl::Status status =

@@ -17,6 +17,12 @@
 
 namespace kindred {
 
+enum class CopyCause : uint8_t {
+  kChange,
+  kComparison,  // a pass that writes only the keys that differ
+  kLastPass,    // It writes all keys, since a fingerprint omits details such as delivery counts.
+};
+
 class CopyScheduler {
  public:
   // The references outlive it. `source` is the main thread's client of `cluster`.
@@ -28,14 +34,14 @@ class CopyScheduler {
 
   // The keys may have changed since `since_ms`.
   absl::Status Copy(int64_t db, const std::vector<std::string>& names, uint64_t since_ms,
-                    bool is_of_pass);
+                    CopyCause cause);
   // False: a pass has to wait, for the rate or for the large keys.
   bool HasRoomForPass() const;
   std::optional<uint64_t> OldestLargeKeyMs() const { return large_.OldestMs(); }
 
  private:
   bool HasPlaceInTarget(int64_t db, const MeasuredKey& key);
-  void AddLarge(int64_t db, const MeasuredKey& key, uint64_t since_ms);
+  void AddLarge(int64_t db, const MeasuredKey& key, uint64_t since_ms, bool needs_copy);
   absl::Status RunLane(size_t lane);
   RateLimiter::Clock::time_point Reserve(uint64_t bytes);
 

@@ -1,15 +1,26 @@
 #include "mirror/key_copier.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "fmt/format.h"
+#include "follow/differences.h"
 #include "mirror/paged_copy.h"
 #include "mirror/target_payloads.h"
 #include "rdb/encoding.h"
 #include "value/type.h"
 
 namespace kindred {
+namespace {
+
+// A server may refuse a read of a comparison, and still allow the copy.
+absl::StatusOr<uint64_t> IgnoreRefusedRead(const absl::Status& error) {
+  if (absl::IsFailedPrecondition(error)) return uint64_t{0};
+  return error;
+}
+
+}  // namespace
 
 absl::StatusOr<std::vector<MeasuredKey>> KeyCopier::Measure(int64_t db,
                                                             const std::vector<std::string>& names) {
@@ -40,6 +51,32 @@ absl::StatusOr<std::vector<MeasuredKey>> KeyCopier::Measure(int64_t db,
       key.bytes = static_cast<uint64_t>(FieldIn(**filter++, "Size").integer);
   }
   return keys;
+}
+
+// The target comes first, so that the source is not read twice for a key that is missing there.
+absl::StatusOr<uint64_t> KeyCopier::DropEqual(int64_t db, std::vector<MeasuredKey>& keys) {
+  const ExpiryDetail detail{.exact_times = true, .of_fields = target_.facts().has_field_expiry};
+  std::vector<std::string> names, copied_names;
+  for (const MeasuredKey& key : keys) {
+    if (key.exists()) names.push_back(key.name);
+  }
+  auto copies = FingerprintKeys(target_.reader(), db, names, detail);
+  if (!copies.ok()) return IgnoreRefusedRead(copies.status());
+  const auto is_missing = [](const KeyFingerprint& copy) { return copy.type == "none"; };
+  for (size_t i = 0; i < names.size(); ++i) {
+    if (!is_missing((*copies)[i])) copied_names.push_back(std::move(names[i]));
+  }
+  std::erase_if(*copies, is_missing);
+  const auto originals = FingerprintKeys(source_, db, copied_names, detail);
+  if (!originals.ok()) return IgnoreRefusedRead(originals.status());
+  uint64_t bytes = 0;
+  std::set<std::string_view> equal;
+  for (size_t i = 0; i < copied_names.size(); ++i) {
+    bytes += (*originals)[i].bytes;
+    if (DifferenceOf((*originals)[i], (*copies)[i]).empty()) equal.insert(copied_names[i]);
+  }
+  std::erase_if(keys, [&](const MeasuredKey& key) { return equal.contains(key.name); });
+  return bytes;
 }
 
 absl::StatusOr<CommandWords> KeyCopier::RestoreOf(int64_t db, const std::string& name,

@@ -36,6 +36,10 @@ class KeyCopier {
   absl::StatusOr<std::vector<MeasuredKey>> Measure(int64_t db,
                                                    const std::vector<std::string>& names);
 
+  // Drops the keys that have the same fingerprint on both sides (follow/fingerprint.h). Returns the
+  // bytes that it has read from the source.
+  absl::StatusOr<uint64_t> DropEqual(int64_t db, std::vector<MeasuredKey>& keys);
+
   // With DUMP and RESTORE, in one pipeline. Returns the keys that need CopyOne instead.
   absl::StatusOr<std::vector<MeasuredKey>> CopyWhole(int64_t db, std::span<const MeasuredKey> keys);
 

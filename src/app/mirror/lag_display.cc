@@ -52,7 +52,7 @@ void LagDisplay::Draw() {
   std::string line = "lag: " + SecondsSince(lag.current_ms);
   if (lag.large_keys_ms.has_value()) line += ", of large keys: " + SecondsSince(*lag.large_keys_ms);
   if (lag.scanned_keys.has_value())
-    line += fmt::format("; copying all keys: {} so far", *lag.scanned_keys);
+    line += fmt::format("; scanning all keys: {} so far", *lag.scanned_keys);
   reporter_.ShowState(line);
 }
 

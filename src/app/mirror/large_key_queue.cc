@@ -4,12 +4,13 @@
 
 namespace kindred {
 
-void LargeKeyQueue::Add(const Key& key, size_t lane, uint64_t since_ms) {
+void LargeKeyQueue::Add(const Key& key, size_t lane, uint64_t since_ms, bool needs_copy) {
   const std::lock_guard lock(mutex_);
   const auto [place, is_new] = entries_.try_emplace(key, Entry{lane, since_ms});
   if (is_new) lanes_.at(lane).emplace(since_ms, key);
   Entry& entry = place->second;
   entry.lane = lane;
+  entry.needs_copy = entry.needs_copy || needs_copy;
   if (entry.begun_ms.has_value())
     entry.changed_again_ms = entry.changed_again_ms.value_or(since_ms);
 }
@@ -33,13 +34,18 @@ std::optional<LargeKeyQueue::Key> LargeKeyQueue::Begin(size_t lane, uint64_t now
   return std::nullopt;
 }
 
+bool LargeKeyQueue::TakeNeedsCopy(const Key& key) {
+  const std::lock_guard lock(mutex_);
+  return std::exchange(entries_.at(key).needs_copy, false);
+}
+
 void LargeKeyQueue::End(const Key& key, bool has_succeeded, uint64_t now_ms) {
   const std::lock_guard lock(mutex_);
   const Entry entry = entries_.at(key);
   entries_.erase(key);
   const std::optional<uint64_t> since_ms = has_succeeded ? entry.changed_again_ms : entry.since_ms;
   if (!since_ms.has_value()) return;
-  entries_[key] = {entry.lane, *since_ms};
+  entries_[key] = {entry.lane, *since_ms, entry.needs_copy || !has_succeeded};
   const uint64_t took_ms = now_ms - entry.begun_ms.value_or(now_ms);
   lanes_.at(entry.lane).emplace(now_ms + took_ms, key);
 }

@@ -22,11 +22,13 @@ class LargeKeyQueue {
   static constexpr size_t kLanes = 2;
   using Key = std::pair<int64_t, std::string>;  // its database and name
 
-  // The key has changed, not before `since_ms`.
-  void Add(const Key& key, size_t lane, uint64_t since_ms);
+  // The key has changed, not before `since_ms`; or without `needs_copy`, it is to be compared.
+  void Add(const Key& key, size_t lane, uint64_t since_ms, bool needs_copy = true);
   bool Contains(const Key& key) const;
 
   std::optional<Key> Begin(size_t lane, uint64_t now_ms);
+  // Once after Begin. False: a comparison is enough.
+  bool TakeNeedsCopy(const Key& key);
   // Without success, the key is copied again.
   void End(const Key& key, bool has_succeeded, uint64_t now_ms);
 
@@ -38,6 +40,7 @@ class LargeKeyQueue {
   struct Entry {
     size_t lane = 0;  // of its next copy
     uint64_t since_ms = 0;
+    bool needs_copy = false;
     std::optional<uint64_t> begun_ms = {};
     std::optional<uint64_t> changed_again_ms = {};
   };

@@ -1,8 +1,8 @@
 // `kindred export HOST:PORT redis://...`: copies a cluster into a running Redis or Valkey, and with
 // --follow keeps that up to date until Ctrl-C switches over. It is a client of both.
 //
-// It keeps no position. After any interruption it copies all keys again (mirror/mirror.h). So does
-// the switch-over, because the source does not announce a write whose outcome was unknown.
+// It keeps no position. After any interruption it compares all keys again (mirror/mirror.h). The
+// switch-over copies all, because the source does not announce a write whose outcome was unknown.
 //
 // The main thread.
 #ifndef KINDRED_MIRROR_LIVE_EXPORT_H_

@@ -52,7 +52,8 @@ absl::Status Mirror::Start(TargetClaim& claim) {
 
 absl::StatusOr<int64_t> Mirror::CopyAll(bool is_last) {
   omissions_.Clear();
-  BeginPass(is_last ? DatabaseSet().set() : databases_);
+  BeginPass(is_last ? DatabaseSet().set() : databases_,
+            is_last ? CopyCause::kLastPass : CopyCause::kComparison);
   absl::Status status = RunUntil([this] { return pass_.has_ended(); });
   const int64_t keys = pass_.source_keys();
   if (status.ok()) status = CatchUp(0);
@@ -62,7 +63,8 @@ absl::StatusOr<int64_t> Mirror::CopyAll(bool is_last) {
 
 absl::Status Mirror::FollowUntil(const std::function<bool()>& is_done) {
   return RunUntil([&] {
-    if (stale_.any() && pass_.has_ended() && SteadyTimeMs() >= next_pass_ms_) BeginPass(stale_);
+    if (stale_.any() && pass_.has_ended() && SteadyTimeMs() >= next_pass_ms_)
+      BeginPass(stale_, CopyCause::kComparison);
     return is_done();
   });
 }
@@ -129,7 +131,7 @@ absl::Status Mirror::CopyChanged(const std::vector<std::string>& names) {
   for (int64_t db = 0; status.ok() && db < kTargetDatabases; ++db) {
     if (!databases_.test(db)) continue;
     if (expects_quiet_ && db < target_.facts().databases) status = LookForWrites(db, names);
-    if (status.ok()) status = scheduler_.Copy(db, names, current_ms_, /*is_of_pass=*/false);
+    if (status.ok()) status = scheduler_.Copy(db, names, current_ms_, CopyCause::kChange);
   }
   return status;
 }
@@ -150,7 +152,8 @@ absl::Status Mirror::LookForWrites(int64_t db, const std::vector<std::string>& n
   return absl::OkStatus();
 }
 
-void Mirror::BeginPass(DatabaseSet databases) {
+void Mirror::BeginPass(DatabaseSet databases, CopyCause cause) {
+  pass_cause_ = cause;
   pass_ = FullPass(cluster_, databases);
   pass_begun_ms_ = SteadyTimeMs();
   pass_since_ms_ = std::min(pass_begun_ms_, std::exchange(stale_since_ms_, UINT64_MAX));
@@ -164,7 +167,7 @@ absl::Status Mirror::ContinuePass() {
   const uint64_t now_ms = SteadyTimeMs();
   if (pass_.has_ended() && now_ms < last_gap_ms_ + kGapSeriesMs)
     next_pass_ms_ = now_ms + std::clamp(now_ms - pass_begun_ms_, kPassRestMsMin, kPassRestMsMax);
-  return scheduler_.Copy(page->db, page->names, now_ms, /*is_of_pass=*/true);
+  return scheduler_.Copy(page->db, page->names, now_ms, pass_cause_);
 }
 
 // Nothing announces their changes. The old ones go first, since a function may have moved to

@@ -1,6 +1,6 @@
 // Keeps the target up to date for as long as the connections last. It listens for changes first,
-// and then copies all keys, so a write is either read by that pass or heard of afterwards. Pages of
-// a pass and changed keys take turns. Each gap in the changes is followed by another pass.
+// and then compares all keys, so a write is either read by that pass or heard of afterwards. Pages
+// of a pass and changed keys take turns. Each gap in the changes is followed by another pass.
 //
 // After an error it is of no use. The main thread. Times are those of SteadyTimeMs.
 #ifndef KINDRED_MIRROR_MIRROR_H_
@@ -49,7 +49,7 @@ class Mirror {
   void NoteGaps(const SourceChanges& changes);
   absl::Status CopyChanged(const std::vector<std::string>& names);
   absl::Status LookForWrites(int64_t db, const std::vector<std::string>& names);
-  void BeginPass(DatabaseSet databases);
+  void BeginPass(DatabaseSet databases, CopyCause cause);
   absl::Status ContinuePass();
   absl::Status CopyFunctions();
   void ShowLag();
@@ -68,6 +68,7 @@ class Mirror {
   DatabaseSet stale_;      // These need a pass that has not begun yet.
   uint64_t stale_since_ms_ = UINT64_MAX;
   FullPass pass_;
+  CopyCause pass_cause_ = CopyCause::kComparison;
   uint64_t pass_since_ms_ = 0;  // of the oldest change that it may bring
   uint64_t pass_begun_ms_ = 0;
   uint64_t next_pass_ms_ = 0;

@@ -255,6 +255,28 @@ def test_large_keys_of_each_type_are_copied_in_pages(directory):
     check_same_contents(node, redis)
 
 
+def test_after_an_interruption_or_a_gap_only_keys_that_differ_are_written(directory):
+    def copies():
+        stats = info(redis, "commandstats")
+        return [stats.get(f"cmdstat_{name}", "").partition(",")[0] for name in ("restore", "rename")]
+
+    node, redis = start_node(directory), start_redis(directory)
+    fill(node)
+    fill_large(node)
+    Export(directory, node, redis, "--follow").wait_for("following").kill()
+    run_all(node, ("lset", "queue", -1, "y"), ("pexpireat", "text", FAR_MS), ("del", "ranks"),
+            ("select", 2), ("hset", "hash", 7, "y"))
+    run_all(redis, ("config", "resetstat"))
+    Export(directory, node, redis, "--follow").wait_for("following")
+    assert copies() == ["calls=2", "calls=1"], copies()
+    run_all(redis, ("select", 3), ("set", "third", "stray"))
+    run_all(node, ("select", 15), ("flushdb",))
+    arrives(redis, 0, ("select", 15), ("dbsize",))
+    assert copies() == ["calls=3", "calls=1"], copies()
+    run_all(redis, ("del", MARKER))
+    check_same_contents(node, redis)
+
+
 def test_small_keys_pass_a_large_one_whose_copy_never_overwrites_them(directory):
     node, redis = start_node(directory), start_redis(directory)
     Export(directory, node, redis, "--follow", "--rate", "100kb").wait_for("following")
@@ -337,6 +359,8 @@ def test_passwords_and_tls(directory):
     source, url = types.SimpleNamespace(port=port + TLS), f"rediss://mover:s3cret@127.0.0.1:{port}"
     runs = (Export(directory, source, url.replace("@", "2@"), *flags).ends(1, "WRONGPASS"),
             Export(directory, node, url).ends(1, "--target-cacert"),
+            Export(directory, node, url.replace("rediss", "valkeys")).ends(1, "--target-cacert"),
+            Export(directory, node, url.replace("rediss", "valkey")).ends(1, "use rediss://"),
             Export(directory, source, url, *flags, "--user", "reader", "--replace",
                    "--verify").ends(0))
     assert not any("s3cret" in each.log_text() for each in runs)

@@ -43,5 +43,23 @@ TEST(LargeKeyQueue, AFailedCopyIsRepeatedAndKeepsItsAge) {
   EXPECT_EQ(queue.Begin(0, 200), kBusy);
 }
 
+TEST(LargeKeyQueue, OnlyAChangeOrADifferenceNeedsACopy) {
+  LargeKeyQueue queue;
+  const auto next_needs_copy = [&] {
+    return queue.Begin(0, 0) == kBusy && queue.TakeNeedsCopy(kBusy);
+  };
+  queue.Add(kBusy, 0, 0);
+  queue.Add(kBusy, 0, 0, /*needs_copy=*/false);
+  EXPECT_TRUE(next_needs_copy());
+  queue.Add(kBusy, 0, 0, /*needs_copy=*/false);
+  queue.End(kBusy, true, 0);
+  EXPECT_FALSE(next_needs_copy());
+  queue.End(kBusy, false, 0);
+  EXPECT_TRUE(next_needs_copy());
+  queue.Add(kBusy, 0, 0);
+  queue.End(kBusy, true, 0);
+  EXPECT_TRUE(next_needs_copy());
+}
+
 }  // namespace
 }  // namespace kindred
