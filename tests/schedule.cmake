@@ -46,7 +46,7 @@ set(KINDRED_LONG
   expired_events:*rolling_restart*,*a_join*,*frozen_node*
   flush:*five_nodes*
   forgetting:*stood_still*
-  founding:*every_size*,*of_seven*,*nine_pods*
+  founding:*every_size*,*of_seven*,*nine_pods*,*agree_on_a_founder
   hostile:*takes_nothing,*many_slow_readers
   http:*slow_senders*,*silent_idle*
   import:*outlasts_a_lost_majority*

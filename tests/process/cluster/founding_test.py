@@ -210,6 +210,37 @@ def test_three_empty_seeds_of_seven_nodes_found_no_second_cluster(directory):
     replace_the_seeds(directory, "aaabbcc")
 
 
+def test_one_seed_that_is_dialed_keeps_the_others_from_a_second_cluster(directory):
+    old = Cluster(directory, options=SMALL).start()
+    expect_members(old, 0)
+    old[0].kill()
+    shutil.rmtree(old[0].directory)
+    seeds = [old[0], *(Server(os.path.join(directory, name), free_port(), *SMALL) for name in "ab")]
+    for server in seeds:
+        server.start(*as_pods(seeds, 3)[:2])
+    expect_members([*old[1:], *seeds], 1)
+
+
+def test_one_node_without_keys_grows_with_its_users(directory):
+    cluster = Cluster(directory, options=SMALL)
+    with cluster[0].start().wait_ready().client() as client:
+        client("acl", "setuser", "alice")
+    cluster[0].kill()
+    for server in cluster[1:]:
+        server.start(*as_pods(cluster, 3), "--join-delay-ms", 0)
+    cluster[0].start(*as_pods(cluster, 3))
+    expect_members(cluster, 0)
+    assert all(b"alice" in server.client()("acl", "users") for server in cluster)
+
+
+def test_pods_that_have_all_had_users_agree_on_a_founder(directory):
+    cluster = Cluster(directory, nodes=2, options=SMALL)
+    for server in cluster:
+        server.start().wait_ready().client()("acl", "setuser", "alice")
+        server.stop()
+    expect_members([server.start(*as_pods(cluster, 2)) for server in cluster], 0)
+
+
 def test_nine_pods_found_one_cluster(directory):
     cluster = Cluster(directory, nodes=9, options=SMALL)
     expect_members([server.start(*as_pods(cluster, 9)) for server in cluster], 0)
