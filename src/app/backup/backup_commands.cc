@@ -13,6 +13,7 @@
 #include "backup/restore.h"
 #include "files/local_files.h"
 #include "files/local_folder.h"
+#include "files/local_path.h"
 #include "fmt/chrono.h"
 #include "fmt/format.h"
 #include "s3/s3_folder.h"
@@ -31,6 +32,11 @@ std::string DescribeBackup(const BackupManifest& backup) {
                      fmt::gmtime(static_cast<std::time_t>(backup.time_ms / 1000)), backup.keys,
                      backup.keys == 1 ? "key" : "keys", backup.parent == 0 ? "full" : "incremental",
                      backup.bytes);
+}
+
+bool LooksLikeAddress(const std::string& path) {
+  return path.find(':') != std::string::npos && path.find('/') == std::string::npos &&
+         ParseHostAndPort(path).ok();
 }
 
 class BackupCommand {
@@ -95,6 +101,9 @@ class BackupCommand {
     if (options_.path == "-")
       return absl::InvalidArgumentError(
           "an export needs a file; redis-cli --rdb - writes to the standard output");
+    if (absl::Status local = CheckIsLocalPath(options_.path);
+        !local.ok() && !IsS3Url(options_.path))
+      return local;
     const auto file =
         IsS3Url(options_.path) ? CreateS3File(options_.path) : CreateLocalFile(options_.path);
     if (!file.ok()) return file.status();
@@ -104,6 +113,8 @@ class BackupCommand {
     for (const std::string& gap : written->Gaps()) Warn(gap);
     Say(fmt::format("exported {} {} to {}: {} bytes", written->keys,
                     written->keys == 1 ? "key" : "keys", options_.path, written->bytes));
+    if (LooksLikeAddress(options_.path))
+      Warn(fmt::format("{0} is a file; a running server is named as redis://{0}", options_.path));
     if (const std::string omitted = written->Omitted(); !omitted.empty()) {
       Warn(fmt::format("a file for Redis {} cannot hold {}", options_.redis_version, omitted));
     }
@@ -119,6 +130,7 @@ class BackupCommand {
   };
 
   absl::StatusOr<BackupFolder> OpenFolder(const std::string& path) const {
+    if (absl::Status local = CheckIsLocalPath(path); !local.ok() && !IsS3Url(path)) return local;
     if (!IsS3Url(path)) return BackupFolder(std::make_unique<LocalFolder>(path), control_);
     auto folder = OpenS3Folder(path);
     if (!folder.ok()) return folder.status();

@@ -61,7 +61,7 @@ UserOutcome OutcomeOfUser(bool is_default, const UserRules& saved, const UserRul
   if (is_default && IsUnrestricted(saved) && HasRule(saved, "nopass"))
     return UserOutcome::kNotOpened;
   if (replaces || current.empty()) return UserOutcome::kRestored;
-  if (!is_default || !IsUnrestricted(current)) return UserOutcome::kKept;
+  if (!HasRule(current, "on")) return UserOutcome::kKept;
   if (HasRule(current, "nopass")) return UserOutcome::kRestored;
   return HasRule(saved, "on") ? UserOutcome::kOnlyPermissions : UserOutcome::kKept;
 }

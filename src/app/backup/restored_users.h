@@ -1,6 +1,5 @@
-// What a restore does to users. Those that the cluster already has were configured for it, so they
-// stay. The default user always exists, and takes from the backup only what has not been set: its
-// permissions if it has all, and then also its passwords if it has none. A pure function.
+// What a restore does to users. It replaces them, except that a password of the cluster keeps
+// working, and one that an existing user has given up does not return. A pure function.
 #ifndef KINDRED_BACKUP_RESTORED_USERS_H_
 #define KINDRED_BACKUP_RESTORED_USERS_H_
 

@@ -7,6 +7,7 @@
 #include "base/number.h"
 #include "command/handler_tools.h"
 #include "files/local_folder.h"
+#include "files/local_path.h"
 #include "fmt/format.h"
 #include "resp/command_parser.h"
 #include "s3/s3_folder.h"
@@ -192,6 +193,7 @@ absl::StatusOr<std::vector<std::string>> ParseAofManifest(std::string_view text)
 }
 
 absl::StatusOr<std::vector<InputFile>> OpenImportFiles(const std::string& path) {
+  if (absl::Status local = CheckIsLocalPath(path); !local.ok() && !IsS3Url(path)) return local;
   absl::StatusOr<InputFile> file = IsS3Url(path) ? OpenS3Path(path) : OpenLocalPath(path);
   if (!file.ok()) return file.status();
   if (file->path().ends_with(".manifest")) return OpenFilesOf(*file);

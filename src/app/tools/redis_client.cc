@@ -10,6 +10,7 @@
 #include <cstring>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "base/check.h"
 #include "base/line_end.h"
 #include "base/number.h"
@@ -134,10 +135,11 @@ absl::Status RedisClient::NoAnswer(std::string_view why) const {
   return absl::UnavailableError(fmt::format("{} does not answer: {}", name_, why));
 }
 
-// For what a TLS port does to a client that does not speak TLS.
+// A peer port and a TLS port both hang up on a plain client.
 absl::Status RedisClient::NotUnderstood(std::string_view why) const {
   if (tls_ || has_replied_) return NoAnswer(why);
-  return NoAnswer(fmt::format("{}; if it is a TLS port, use --tls", why));
+  return NoAnswer(fmt::format(
+      "{}; name a client port, not the peer port; if it is a TLS port, use --tls", why));
 }
 
 absl::StatusOr<size_t> RedisClient::WriteSome(std::string_view bytes) {
@@ -225,6 +227,9 @@ absl::StatusOr<RedisClient::Reply> RedisClient::Receive() {
     if (!chunk.ok()) return chunk.status();
     redisReaderFeed(&reader, chunk->data(), chunk->size());
   }
+  // hiredis quotes the first byte of a reply that it cannot parse.
+  if (!has_replied_ && absl::StrContains(reader.errstr, "got \"H\""))
+    return NoAnswer("that is an HTTP port; name a client port");
   return NotUnderstood(reader.errstr);
 }
 

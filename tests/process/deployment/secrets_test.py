@@ -5,7 +5,7 @@ import pathlib
 import time
 from unittest import mock
 
-from connections.tls_test import TLS, Authority, TlsClient, lets_in, one_server
+from connections.tls_test import TLS, Authority, TlsClient, lets_in, one_server, openssl
 from kindred import Cluster, ReplyError, Server, free_port, run, run_binary, wait_until
 from monitoring import Scrape, health
 
@@ -45,6 +45,7 @@ def test_no_error_shows_a_password(directory):
                   (*server, "--aclfile", written(directory, "acl", "user alice\ton\t>sesame\n")),
                   ("status", node.port, "-a", "sesame"), ("status", node.port, "--password=sesame"),
                   ("status", f"redis://:sesame@127.0.0.1:{node.port}"), ("--requirepass", "sesame"),
+                  ("export", node.port, "tcp://:sesame@127.0.0.1"), ("import", "tcp://:sesame@127.0.0.1", node.port),
                   ("status", node.port)):
         with mock.patch.dict(os.environ, REDISCLI_AUTH="sesame"):
             code, out, err = run_binary(*words)
@@ -87,6 +88,20 @@ def test_a_renewed_certificate_is_loaded_and_a_broken_one_is_not(directory):
         with TlsClient(server.port + TLS, context) as late:
             assert late.serial() == authority.serial != early.serial()
         assert early("ping") == "PONG" and days_left("ca") == 2
+
+
+def test_a_certificate_is_not_reloaded_outside_its_dates(directory):
+    authority = Authority(directory)
+    server = one_server(directory, authority, "--tls-auto-reload-interval", 1)
+    for year, why in ((2001, "has expired"), (2201, "is not valid yet")):
+        config = written(directory, "ca.cnf", f"[own]\ndatabase={written(directory, 'index', '')}\n"
+                         "policy=names\ndefault_md=sha256\n[names]\ncommonName=supplied\n")
+        openssl("ca", "-batch", "-config", config, "-name", "own", "-rand_serial", "-outdir", directory,
+                "-cert", authority.cert, "-keyfile", authority.file("ca.key"), "-in", authority.file("server.csr"),
+                "-startdate", f"{year}0101000000Z", "-enddate", f"{year}0201000000Z", "-out", f"{directory}/next")
+        os.replace(f"{directory}/next", authority.file("server.crt"))
+        wait_until(lambda: f"server.crt {why}" in server.log_text(), what="it refuses the file")
+        assert lets_in(server.port + TLS, authority.context())
 
 
 def test_health_fails_until_an_expired_certificate_is_renewed(directory):

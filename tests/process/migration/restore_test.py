@@ -1,6 +1,7 @@
 """What surrounds a restore: which cluster may continue a folder's backups, what becomes of users,
 and the restore of some keys into a cluster that is in use."""
 
+import contextlib
 import os
 import pathlib
 import random
@@ -58,14 +59,26 @@ def test_backups_that_name_no_cluster_are_continued_only_by_their_own(directory)
     assert "backup 2 of" in succeeds("backup", address(old), folder)
 
 
+def test_a_wrong_url_or_port_is_explained(directory):
+    node = cluster_in(directory, "a", 1)[0]
+    with contextlib.chdir(directory):
+        for words in (("backup", address(node), "gs://a/b"), ("export", address(node), "gs://a/b"),
+                      ("restore", "gs://a/b", address(node)), ("import", "gs://a/b", address(node))):
+            fails("gs:// is not supported", *words)
+        assert "is a file" in succeeds("export", address(node), address(node))
+    fails("not the peer port", "finalize", node.peer_port)
+    fails("that is an HTTP port", "finalize", node.port + 300)
+
+
 def test_configured_passwords_hold_unless_users_are_replaced(directory):
     old, folder = cluster_in(directory, "a", 1)[0], f"{directory}/backups"
-    write_all(old, [("acl", "setuser", "app", "on", ">retired"), ("acl", "setuser", "lost", "on", ">retired"),
-                    ("acl", "setuser", "default", ">retired", "-keys")])
+    write_all(old, [("acl", "setuser", "app", "on", ">retired", "+ping"), ("acl", "setuser", "lost", "on", ">retired"),
+                    ("acl", "setuser", "barred", "on", ">retired"), ("acl", "setuser", "default", ">retired", "-keys")])
     with variables(REDISCLI_AUTH="retired"):
         succeeds("backup", address(old), folder)
     new = cluster_in(directory, "b", 1)[0]
-    write_all(new, [("acl", "setuser", "app", "on", ">rotated"), ("config", "set", "requirepass", "rotated")])
+    write_all(new, [("acl", "setuser", "app", "on", ">rotated"), ("acl", "setuser", "barred", "off"),
+                    ("config", "set", "requirepass", "rotated")])
 
     def passwords():
         return [password for user in ("default", "app", "lost") for password in ("retired", "rotated")
@@ -73,10 +86,11 @@ def test_configured_passwords_hold_unless_users_are_replaced(directory):
 
     with variables(REDISCLI_AUTH="rotated"):
         said = succeeds("restore", folder, address(new))
-        for words in ('passwords of the backup: "lost"', 'permissions of the backup: "default"',
-                      '--replace-users): "app"'):
+        for words in ('passwords of the backup: "lost"', 'permissions of the backup: "app", "default"',
+                      '--replace-users): "barred"'):
             assert words in said, said
         assert passwords() == ["rotated", "rotated", "retired"]
+        assert new.client().pipeline([("auth", "app", "rotated"), ("ping",)]) == ["OK", "PONG"]
         assert "NOPERM" in str(new.client().pipeline([("auth", "rotated"), ("keys", "*")])[1])
         succeeds("restore", folder, address(new), "--replace-users")
         assert passwords() == ["retired"] * 3

@@ -16,13 +16,13 @@ std::string DefaultUserAfter(const std::string& saved, const std::string& curren
   return absl::StrJoin(plan.commands[0].begin() + 4, plan.commands[0].end(), " ");
 }
 
-TEST(RestoredUsers, TheDefaultUserTakesOnlyWhatHasNotBeenSet) {
+TEST(RestoredUsers, PasswordsHoldAndPermissionsAreRestored) {
   EXPECT_EQ(DefaultUserAfter("on #old +get", "on nopass ~* +@all"), "on #old +get");
   EXPECT_EQ(DefaultUserAfter("on #old +get", "on #new ~* +@all"), "on +get #new");
   EXPECT_EQ(DefaultUserAfter("on nopass +get", "on #new ~* +@all"), "on +get #new");
   EXPECT_EQ(DefaultUserAfter("off -@all", "on #new ~* +@all"), "kept");
   EXPECT_EQ(DefaultUserAfter("on #old ~* +@all", "off nopass ~* +@all"), "kept");
-  EXPECT_EQ(DefaultUserAfter("on #old ~* +@all", "on #new ~* +@all -keys"), "kept");
+  EXPECT_EQ(DefaultUserAfter("on #old ~* +@all", "on #new ~* +@all -keys"), "on ~* +@all #new");
 }
 
 TEST(RestoredUsers, EvenReplacingOpensNoCluster) {
