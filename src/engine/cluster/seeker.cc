@@ -27,6 +27,15 @@ constexpr size_t kNobodyFounds = SIZE_MAX;
 // Longer than a join may take (cluster/members_join.cc).
 constexpr uint64_t kJoinMsMax = 10000;
 
+// A seed that withholds its vote answers like a member without a topology, for which all releases
+// wait. The reason is in the field `accepted`.
+constexpr uint64_t kKnowsCluster = 0;
+constexpr uint64_t kWantsToBeFounder = 1;
+
+FoundTell WithoutVote(const FoundAsk& ask, uint64_t reason) {
+  return {ask.ballot, true, 0, reason, "", {}};
+}
+
 }  // namespace
 
 Seeker::Seeker(const Deps& deps, uint64_t seed) : deps_(deps), random_(seed) {}
@@ -62,7 +71,7 @@ bool Seeker::AwaitsSeeds(const Turn& turn) const {
   return voters_.size() + 1 < list_.nodes && (needs_all || turn.now_ms < found_at_ms_);
 }
 
-// A new cluster gets its founder's roster. So a node that has one withholds its answers, which the
+// A new cluster gets its founder's roster. So a node that has one withholds its vote, which the
 // others wait for, while it proposes itself.
 bool Seeker::WantsToBeFounder(const Turn& turn) const {
   return list_.needs_all && deps_.members.HasRoster() &&
@@ -133,13 +142,17 @@ void Seeker::OnMessage(Peer, LinkId link, const FoundAsk& ask, const Turn& turn)
     turn.out->answers.push_back(
         {link, 0, FoundTell{ask.ballot, true, 0, is_cluster, std::move(topology), {}}});
   } else if (called_until_ms_ == kClusterIsKnown) {
-    turn.out->answers.push_back({link, 0, FoundTell{ask.ballot, true, 0, 0, "", {}}});
+    turn.out->answers.push_back({link, 0, WithoutVote(ask, kKnowsCluster)});
   } else if (MayVote(turn) && list_.nodes > 1) {
     // With a list of one this node founds alone, which would break a promise given here.
     const TopologyPaxos::Vote before = founding_->vote();
     FoundTell tell = founding_->OnAsk(ask);
     KeepVote(before);
-    if (WantsToBeFounder(turn)) return;
+    if (WantsToBeFounder(turn)) {
+      // Without an answer, the link would be closed as silent.
+      turn.out->answers.push_back({link, 0, WithoutVote(ask, kWantsToBeFounder)});
+      return;
+    }
     turn.out->answers.push_back({link, deps_.store.last_sequence(), std::move(tell)});
     // The other proposer can finish if this node does not interrupt it.
     try_at_ms_ = std::max(try_at_ms_, turn.now_ms + kPauseMsMin + random_.Below(kPauseMsMin));
@@ -149,7 +162,8 @@ void Seeker::OnMessage(Peer, LinkId link, const FoundAsk& ask, const Turn& turn)
 void Seeker::OnMessage(Peer from, const FoundTell& tell, const Turn& turn) {
   if (state_ != State::kSeeking) return;
   if (tell.is_member && tell.topology.empty()) {
-    called_until_ms_ = std::max(called_until_ms_, turn.now_ms + kCallHoldsMs);
+    if (tell.accepted == kKnowsCluster)
+      called_until_ms_ = std::max(called_until_ms_, turn.now_ms + kCallHoldsMs);
     return;
   }
   if (list_.callers.contains(from)) {

@@ -227,7 +227,7 @@ def test_one_node_without_keys_grows_with_its_users(directory):
         client("acl", "setuser", "alice")
     cluster[0].kill()
     for server in cluster[1:]:
-        server.start(*as_pods(cluster, 3), "--join-delay-ms", 0)
+        server.start(*as_pods(cluster, 3), "--join-delay-ms", "0")
     cluster[0].start(*as_pods(cluster, 3))
     expect_members(cluster, 0)
     assert all(b"alice" in server.client()("acl", "users") for server in cluster)
