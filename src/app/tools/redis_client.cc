@@ -163,6 +163,7 @@ absl::StatusOr<size_t> RedisClient::ReadSome() {
   } else {
     const ssize_t got = recv(context_->fd, room.data(), room.size(), 0);
     if (got == 0) return NotUnderstood("Server closed the connection");
+    if (got < 0 && errno == ECONNRESET) return NotUnderstood(std::strerror(errno));
     if (got < 0 && errno != EAGAIN) return NoAnswer(std::strerror(errno));
     size = got < 0 ? 0 : static_cast<size_t>(got);
   }

@@ -95,8 +95,8 @@ def test_a_certificate_is_not_reloaded_outside_its_dates(directory):
     server = one_server(directory, authority, "--tls-auto-reload-interval", 1)
     for year, why in ((2001, "has expired"), (2201, "is not valid yet")):
         config = written(directory, "ca.cnf", f"[own]\ndatabase={written(directory, 'index', '')}\n"
-                         "policy=names\ndefault_md=sha256\n[names]\ncommonName=supplied\n")
-        openssl("ca", "-batch", "-config", config, "-name", "own", "-rand_serial", "-outdir", directory,
+                         "rand_serial=yes\npolicy=names\ndefault_md=sha256\n[names]\ncommonName=supplied\n")
+        openssl("ca", "-batch", "-config", config, "-name", "own", "-outdir", directory,
                 "-cert", authority.cert, "-keyfile", authority.file("ca.key"), "-in", authority.file("server.csr"),
                 "-startdate", f"{year}0101000000Z", "-enddate", f"{year}0201000000Z", "-out", f"{directory}/next")
         os.replace(f"{directory}/next", authority.file("server.crt"))
