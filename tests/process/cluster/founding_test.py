@@ -226,9 +226,9 @@ def test_one_node_without_keys_grows_with_its_users(directory):
     with cluster[0].start().wait_ready().client() as client:
         client("acl", "setuser", "alice")
     cluster[0].kill()
-    for server in cluster[1:]:
-        server.start(*as_pods(cluster, 3), "--join-delay-ms", "0")
-    cluster[0].start(*as_pods(cluster, 3))
+    cluster[0].options += ["--join-delay-ms", "0"]  # The last node to vote tends to be the founder.
+    for server in cluster:
+        server.start(*as_pods(cluster, 3))
     expect_members(cluster, 0)
     assert all(b"alice" in server.client()("acl", "users") for server in cluster)
 
