@@ -41,6 +41,9 @@ constexpr uint64_t kWorkerTimeoutsMax = 5;
 // to so many request timeouts.
 constexpr uint64_t kTimePerLateStep = 3;
 constexpr uint64_t kLateTimeoutsMax = 15;
+// A run with more keys has this much time from the start, while its node extends timeouts.
+constexpr size_t kNarrowKeysMax = 32;
+constexpr uint64_t kExtendedTimeouts = 5;
 // To look up more keys in this node's copy would hold up the loop.
 constexpr size_t kOwnKeysMax = 16'384;
 // A batch of small jobs with more keys gets the time of a large one.
@@ -404,6 +407,9 @@ void TransactionRun::Prepare(const Turn& turn) {
   CHECK(!computation_->is_void());
   CHECK(attempt_.prepared_keys == 0);
   if (MeetsFlush()) return RestartAfterFlush(turn);
+  const bool is_extended = parts_.timeout_extension.MoreMs(turn.now_ms) > 0;
+  if (is_extended && reads_.size() > kNarrowKeysMax)
+    late_ms_ = std::max(late_ms_, kExtendedTimeouts * turn.timeout_ms);
   const auto pops = [this](const Job& each) {
     const Commands::Command* const single = each.commands->single();
     return single != nullptr && IsDecidedPop(*single->row, parts_.settings.rules);

@@ -25,6 +25,20 @@ constexpr uint64_t kTimeoutsForDisk = 10;
 constexpr uint64_t kWaitingNs = 2'000'000;
 // After so long a turn starts no more pipelines, so that peers and other clients are answered.
 constexpr uint64_t kTurnMsMax = 10;
+// With more that are not yet durable, a node without clients of its own is under load too.
+constexpr uint64_t kBacklogBatches = 64;
+
+// If the ticks of an overloaded loop are late, so are those of the peers that share its work. To
+// take their vnodes over would only add to it. So they get the time of a few large values, which is
+// a second for each.
+void ExtendIfStarved(TimeoutExtension& extension, uint64_t ticked_ms, uint64_t now_ms) {
+  constexpr uint64_t kLateTickMs = 50;
+  constexpr uint64_t kSecondsMax = 5;
+  constexpr uint64_t kPausedMs = 1000;
+  if (now_ms < ticked_ms + kLateTickMs || now_ms >= ticked_ms + kPausedMs) return;
+  const uint64_t seconds = std::min(1 + (now_ms - ticked_ms) / kLateTickMs, kSecondsMax);
+  extension.OnLargeMoved(seconds * TimeoutExtension::kLargeBytes, now_ms);
+}
 
 template <typename... Handlers>
 struct Overloaded : Handlers... {
@@ -224,6 +238,9 @@ void Loop::SetTick(uint64_t period_ms) {
 void Loop::OnTick() {
   OnArrival();
   TellPacer();
+  if (!admission_.IsOpen() || deps_.store.last_sequence() > deps_.store.durable() + kBacklogBatches)
+    ExtendIfStarved(deps_.shared.timeout_extension(), std::max(ticked_ms_, busy_since_ms_),
+                    now_ms());
   deps_.shared.timeout_extension().OnLook(std::exchange(ticked_ms_, now_ms()), now_ms());
   node_.SetRequestTimeout(deps_.server.request_timeout_ms());
   node_.OnTick(now_ms());
