@@ -82,5 +82,5 @@ set(KINDRED_LONG
   succession:*a_deep_repair*,*while_clients_write,*not_a_second_one,*another_node_is_away
   tools:*looks_at_the_keys,*cli_measures,*inserts_masses,*benchmark_runs*
   transaction_limits:*is_linear
-  wide_commands:*every_kind*
+  wide_commands:*every_kind*,*starved*
   unread_replies:*slow_reader*,*by_tls,*transactions_and_mget)

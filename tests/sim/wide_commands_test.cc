@@ -4,6 +4,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -32,8 +33,18 @@ class WideWorld : public World {
     const auto reply = std::make_shared<std::string>();
     CompoundCommand(0, std::move(commands), {}, 5000,
                     [reply](const std::string& its) { *reply = its; });
-    for (uint64_t ms = 0; ms < within_ms && reply->empty(); ++ms) RunUntil(now_us() + 1000);
-    return *reply;
+    return Await(*reply, within_ms);
+  }
+  std::string Run(Words command, uint64_t within_ms = 5000) {
+    const auto reply = std::make_shared<std::string>();
+    Command(0, std::move(command), {}, 1000, [reply](const std::string& its) { *reply = its; });
+    return Await(*reply, within_ms);
+  }
+
+  static Words Mset(size_t keys, size_t first = 0) {
+    Words mset = {"mset"};
+    for (size_t i = 0; i < keys; ++i) mset.insert(mset.end(), {std::to_string(first + i), "v"});
+    return mset;
   }
 
   // A key of which node 0 is the primary, or else no replica.
@@ -54,6 +65,11 @@ class WideWorld : public World {
   }
 
  private:
+  std::string Await(const std::string& reply, uint64_t within_ms) {
+    for (uint64_t ms = 0; ms < within_ms && reply.empty(); ++ms) RunUntil(now_us() + 1000);
+    return reply;
+  }
+
   static WorldOptions OptionsOf(size_t nodes, const Rules& rules) {
     WorldOptions options;
     options.calm = options.as_server = true;
@@ -118,6 +134,72 @@ std::string FetchOneValueOfTwo(uint64_t seed, const Rules& rules) {
   return sent.size() < large.size() ? "" : "the large value was sent";
 }
 
+std::string FetchWhatAScriptReads(uint64_t seed, const Rules& rules) {
+  WideWorld world(seed, 5, rules);
+  const std::string a = world.NextKey(false), b = world.NextKey(false), large(100'000, 'v');
+  world.Multi({{"set", a, std::string(10'000, 'v')}, {"set", b, large}});
+  world.RunUntil(world.now_us() + 500'000);
+  std::string sent;
+  world.on_message = [&sent](const Message& message) { EncodeMessage(message, &sent); };
+  const std::string reply = world.Run(
+      {"eval", "return redis.call('unlink', KEYS[2]) + redis.call('append', KEYS[1], 'v')", "2", a,
+       b});
+  if (reply != ":10002\r\n") return "it was answered " + reply;
+  return sent.size() < large.size() ? "" : "the large value was sent";
+}
+
+std::string MsetWithin(size_t attempts_max, WideWorld& world, size_t keys) {
+  std::set<std::string> attempts;
+  world.on_message = [&attempts](const Message& message) {
+    if (const auto* verdict = message.GetIf<Verdict>()) attempts.insert(verdict->decision);
+  };
+  const std::string reply = world.Multi({WideWorld::Mset(keys)});
+  world.on_message = nullptr;
+  if (reply != "+OK\r\n") return "it was answered " + reply;
+  return attempts.size() <= attempts_max ? "" : std::to_string(attempts.size()) + " attempts";
+}
+
+// The first shares are in doubt before the last ones are prepared.
+std::string PrepareSlowly(uint64_t seed, const Rules& rules) {
+  WideWorld world(seed, 3, rules);
+  world.Multi({WideWorld::Mset(200)});
+  world.RunUntil(world.now_us() + 3'000'000);
+  world.SetLinkFault(0, 1, {.delay_us = 450'000});
+  return MsetWithin(2, world, 200);
+}
+
+std::string PrepareAtABusyPrimary(uint64_t seed, const Rules& rules) {
+  WideWorld world(seed, 3, rules);
+  world.Multi({WideWorld::Mset(300)});
+  world.RunUntil(world.now_us() + 3'000'000);
+  world.PauseNode(1, 300'000);
+  return MsetWithin(1, world, 300);
+}
+
+std::string ScanFewKeys(uint64_t seed, const Rules& rules) {
+  WideWorld world(seed, 5, rules);
+  world.Multi({WideWorld::Mset(100)});
+  world.SetRoundTrip(20);
+  return world.Run({"keys", "*"}, 300).starts_with("*100\r\n") ? "" : "not all keys in time";
+}
+
+std::string PassScriptsThatDiscoverKeys(uint64_t seed, const Rules& rules) {
+  constexpr size_t kScripts = 80;
+  WideWorld world(seed, 3, rules);
+  world.set_message_us(100);
+  std::vector<std::string> replies;
+  for (size_t i = 0; i < kScripts; ++i) {
+    world.Command(0,
+                  {"eval", "for i = 1, 100 do redis.call('incr', ARGV[1] .. ':' .. i) end", "0",
+                   std::to_string(i)},
+                  {}, 1000, [&replies](const std::string& reply) { replies.push_back(reply); });
+  }
+  while (replies.size() < kScripts) {
+    if (world.Run({"set", "small", "v"}, 700) != "+OK\r\n") return "the SET is held up";
+  }
+  return replies == std::vector<std::string>(kScripts, "$-1\r\n") ? "" : "a script has failed";
+}
+
 // Thirty MSETs of 300 keys on slow processors, and then a SET.
 std::string PassWideCommands(uint64_t seed, bool counts_in_full) {
   constexpr size_t kClients = 30, kMsetKeys = 300;
@@ -131,9 +213,7 @@ std::string PassWideCommands(uint64_t seed, bool counts_in_full) {
     const Admission::Ticket ticket{weight, static_cast<uint8_t>(client), false, true};
     if (!admission.Admit(client, ticket)) return true;
     admission.Begin(client, ticket, world.NowMs(0));
-    WideWorld::Words mset = {"mset"};
-    for (size_t i = 0; i < kMsetKeys; ++i)
-      mset.insert(mset.end(), {std::to_string(client * kMsetKeys + i), "v"});
+    const WideWorld::Words mset = WideWorld::Mset(kMsetKeys, client * kMsetKeys);
     world.CompoundCommand(0, {mset}, {}, 1000, [&, client](const std::string& reply) {
       admission.End(client, world.NowMs(0));
       done += reply == "+OK\r\n" ? 1 : 0;
@@ -158,6 +238,17 @@ TEST(WideCommands, FinishAndKeepToTheirLimits) {
   }
 }
 
+TEST(WideCommands, OneThatRunsKeyByKeyLeavesRoomOnSlowProcessors) {
+  WideWorld world(1, 3, {});
+  world.Run(WideWorld::Mset(2000));
+  world.RunUntil(world.now_us() + 3'000'000);
+  world.set_message_us(300);
+  std::string reply;
+  world.Command(0, WideWorld::Mset(5000), {}, 1000, [&](const std::string& its) { reply = its; });
+  while (reply.empty()) ASSERT_EQ(world.Run({"set", "small", "v"}, 500), "+OK\r\n");
+  EXPECT_EQ(reply, "+OK\r\n");
+}
+
 TEST(WideCommandsSabotage, CountedAsSmall) { EXPECT_TRUE(IsCaughtWithin(5, PassWideCommands)); }
 TEST(WideCommandsSabotage, GrantRoundsRestart) {
   EXPECT_TRUE(IsCaughtWithin(5, &Rules::keep_grant_tally, WriteUnderASlowGrant));
@@ -176,6 +267,24 @@ TEST(WideCommandsSabotage, AllValuesAreFetched) {
 }
 TEST(WideCommandsSabotage, NoValueIsFetched) {
   EXPECT_TRUE(IsCaughtWithin(5, &Rules::fetch_values, FetchOneValueOfTwo));
+}
+TEST(WideCommandsSabotage, ScriptsFetchAllValues) {
+  EXPECT_TRUE(IsCaughtWithin(5, &Rules::fetch_outlines, FetchWhatAScriptReads));
+}
+TEST(WideCommandsSabotage, ScriptsRunOnOutlines) {
+  EXPECT_TRUE(IsCaughtWithin(5, &Rules::fetch_on_demand, FetchWhatAScriptReads));
+}
+TEST(WideCommandsSabotage, AttemptsStayShort) {
+  EXPECT_TRUE(IsCaughtWithin(5, &Rules::lengthen_attempts, PrepareSlowly));
+}
+TEST(WideCommandsSabotage, ABusyPrimaryIsGivenUp) {
+  EXPECT_TRUE(IsCaughtWithin(5, &Rules::await_busy_primary, PrepareAtABusyPrimary));
+}
+TEST(WideCommandsSabotage, DiscoveredKeysNeedNoRoom) {
+  EXPECT_TRUE(IsCaughtWithin(5, &Rules::admit_discovered, PassScriptsThatDiscoverKeys));
+}
+TEST(WideCommandsSabotage, ScansStayNarrow) {
+  EXPECT_TRUE(IsCaughtWithin(5, &Rules::widen_scans, ScanFewKeys));
 }
 
 }  // namespace

@@ -1,10 +1,10 @@
 """How large a transaction may be, what it fetches, and that it keeps to maxmemory."""
 
 import itertools
+import os
 import pathlib
-import time
 
-from kindred import Cluster, ReplyError, check_time, run, wait_until
+from kindred import Cluster, ReplyError, check_time, run, temporary_directory, wait_until
 from wide_load import SET_KEYS, multi, pairs
 
 
@@ -64,12 +64,36 @@ def test_a_command_that_needs_no_value_fetches_none(directory):
                 ([("unlink", a, b)], 2, 0), ([("exists", a, b)], 2, 0), ([("msetnx", a, 1, b, 1)], 0, 0),
                 ([("rename", small, a)], "OK", 0), (multi([("type", a), ("expire", b, 1000)]), ["string", 1], 0),
                 ([("watch", a, b), *multi([("incr", small)])], [2], 0),
+                ([("eval", "return redis.call('unlink', unpack(KEYS))", 2, a, b)], 2, 0),
+                ([("eval", "return redis.call('exists', unpack(ARGV))", 0, a, b)], 2, 0),
+                ([("eval", "return redis.call('ttl', KEYS[1]) + redis.call('get', KEYS[2])", 2, a, small)], 0, 0),
+                ([("eval", "return redis.call('del', KEYS[1]) + #redis.call('get', KEYS[2])", 2, a, b)], size + 1, 1),
                 (multi([("get", a), ("del", a, b)]), [b"x" * size, 2], 1)):
             for key, value in ((a, "x" * size), (b, "y" * size), (small, 1)):
                 client("with", "w", "all", "set", key, value)
             before = bytes_read(cluster[0])
             assert client.pipeline(commands)[-1] == reply
             assert (bytes_read(cluster[0]) - before) // size == values, commands
+
+
+def test_scripts_get_the_large_values_that_they_read(directory):
+    cluster = Cluster(directory, 5).start()
+    keys, large = keys_elsewhere(cluster[0], 8), "x" * 10_000
+    a, b = keys[:2]
+    with cluster[0].client() as client:
+        # Each value is missed only when the one before it has come.
+        client("mset", *pairs(keys, large))
+        chain = "local n = 0 for _, key in ipairs(%s) do n = n + #redis.call('get', key) end return n"
+        assert client("eval", chain % "KEYS", 8, *keys) == client("eval", chain % "ARGV", 0, *keys) == 80_000
+
+        move = "redis.call('expire', KEYS[1], 1000) redis.call('rename', unpack(KEYS)) return redis.call('dbsize')"
+        for name, *arguments in (("set", large), ("set", ""), ("hset", "f", large), ("rpush", *range(5000)),
+                                 ("json.set", "$", f'"{large}"'), ("bf.reserve", 0.01, 10_000)):
+            client(name, a, *arguments)
+            before = client("dump", a)
+            assert client("eval", move, 2, a, b) == 7
+            assert client("eval", "return redis.call('persist', KEYS[2])", 2, a, b) == 1
+            assert client("dump", b) == before, name
 
 
 def test_many_commands_and_watched_keys(directory):
@@ -93,21 +117,28 @@ SHAPES = {
     "string": lambda name, count: [("set", name, ""), *multi([("append", name, "0123456789")] * count)],
     "list": lambda name, count: [("rpush", name, ""), *multi(("rpush", name, n) for n in range(count))],
     "hash": lambda name, count: multi(("hset", name, n, n) for n in range(count)),
+    "messages": lambda name, count: multi([("incr", name), ("publish", name, "m")] * (count // 2)),
     "watch": lambda name, count: [("watch", *(f"{name}:{n}" for n in range(count))), *multi([("incr", name)])],
 }
 
 
-def test_time_is_linear(directory):
-    with Cluster(directory).start()[0].client(timeout=300) as client:
-        for name, shape in SHAPES.items():
-            seconds = []
+def cpu_seconds(cluster):
+    ticks = (pathlib.Path(f"/proc/{server.pid}/stat").read_text().split()[13:15] for server in cluster)
+    return sum(int(user) + int(system) for user, system in ticks) / os.sysconf("SC_CLK_TCK")
+
+
+def test_time_is_linear(_):
+    for nodes, (name, shape) in itertools.product((1, 3), SHAPES.items()):
+        with temporary_directory() as directory:
+            cluster, seconds = Cluster(directory, nodes).start(), []
             for count in (20_000, 160_000):
-                commands, begun = shape(f"{name}:{count}", count), time.monotonic()
-                replies = client.pipeline(commands)[-1]
-                seconds.append(time.monotonic() - begun)
+                commands, before = shape(f"{name}:{count}", count), cpu_seconds(cluster)
+                with cluster[0].client(timeout=300) as client:
+                    replies = client.pipeline(commands)[-1]
+                seconds.append(cpu_seconds(cluster) - before)
                 assert isinstance(replies, list), (name, replies)
                 assert not any(isinstance(reply, ReplyError) for reply in replies), name
-            check_time(seconds[1], 24 * seconds[0], f"eight times as much of {name}")
+            check_time(seconds[1], 24 * seconds[0], f"eight times as much of {name} on {nodes} nodes")
 
 
 if __name__ == "__main__":

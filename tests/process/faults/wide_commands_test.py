@@ -2,7 +2,8 @@
 
 import statistics
 
-from kindred import Cluster, check_time, run, temporary_directory
+from flood import fifth_of_a_core
+from kindred import Cluster, check_time, info, run, temporary_directory
 from wide_load import ROUNDS, wide_load
 
 
@@ -18,6 +19,14 @@ def test_at_once_they_take_about_as_long_as_in_turn(directory):
     check_time(statistics.median(at_once.small_seconds), at_once.seconds / 10, "a SET beside them")
 
 
+def test_starved_nodes_keep_their_keys(directory):
+    cluster = Cluster(directory).start()
+    with fifth_of_a_core(cluster):
+        for kind, clients, keys in (("mset", 12, 3000), ("mset", 30, 1000), ("undeclared", 200, 100)):
+            assert not wide_load(cluster, kind, clients, keys).errors, kind
+    assert sum(int(info(server, "kindred")["retried_writes"]) for server in cluster) < 1000
+
+
 def test_every_kind_before_and_after_a_failover(_):
     for kind in ROUNDS:
         with temporary_directory() as directory:
@@ -25,6 +34,7 @@ def test_every_kind_before_and_after_a_failover(_):
             assert not wide_load(cluster, kind, 50, 1000, seconds=2).errors, kind
             cluster[2].kill()
             assert not wide_load(cluster[:2], kind, 50, 1000).errors, kind
+            assert not wide_load(cluster[:2], kind, 200, 100).errors, kind
 
 
 if __name__ == "__main__":

@@ -124,6 +124,15 @@ TEST_F(KeyQueuesTest, TheLateLeaveAllOfTheirQueuesInTheOrderInWhichTheyCame) {
   EXPECT_EQ(queues_.Next(), stays);
 }
 
+TEST_F(KeyQueuesTest, ADeadlineMayChangeDuringTheWait) {
+  const OperationPtr longer = Added({0, 1}, 10), shorter = Added({0}, 20);
+  queues_.ForWaiting(longer->entries.front(),
+                     [](Operation& each) { each.deadline_ms = 25 - each.deadline_ms; });
+  EXPECT_EQ(queues_.TakeLate(5), std::vector{shorter});
+  EXPECT_TRUE(queues_.TakeLate(14).empty());
+  EXPECT_EQ(queues_.TakeLate(15), std::vector{longer});
+}
+
 TEST_F(KeyQueuesTest, OneThatIsRefusedIsNotOfferedAgainAtEachOfItsKeys) {
   const OperationPtr first = Added({0, 1, 2, 3});
   Added({0, 1, 2, 3});
