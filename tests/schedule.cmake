@@ -46,7 +46,7 @@ set(KINDRED_LONG
   expired_events:*rolling_restart*,*a_join*,*frozen_node*
   flush:*five_nodes*
   forgetting:*stood_still*
-  founding:*every_size*,*of_seven*,*nine_pods*
+  founding:*every_size*,*of_seven*,*nine_pods*,*agree_on_a_founder
   hostile:*takes_nothing,*many_slow_readers
   http:*slow_senders*,*silent_idle*
   import:*outlasts_a_lost_majority*
@@ -83,5 +83,5 @@ set(KINDRED_LONG
   succession:*a_deep_repair*,*while_clients_write,*not_a_second_one,*another_node_is_away
   tools:*looks_at_the_keys,*cli_measures,*inserts_masses,*benchmark_runs*
   transaction_limits:*is_linear
-  wide_commands:*every_kind*
+  wide_commands:*every_kind*,*starved*
   unread_replies:*slow_reader*,*by_tls,*transactions_and_mget)
