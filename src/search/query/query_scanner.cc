@@ -86,7 +86,12 @@ void QueryScanner::Expect(std::string_view token) {
 std::string_view QueryScanner::Comparison() {
   SkipSpaces();
   for (const std::string_view comparison : {"==", "!=", "<=", ">=", "<", ">"}) {
-    if (rest_.starts_with(comparison)) return Take(comparison.size());
+    if (!rest_.starts_with(comparison)) continue;
+    Take(comparison.size());
+    SkipSpaces();
+    // Otherwise "<>" and "< =" would be read as "<".
+    if (rest_.starts_with('=') || rest_.starts_with('<') || rest_.starts_with('>')) FailHere();
+    return comparison;
   }
   return {};
 }

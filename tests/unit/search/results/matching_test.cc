@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "fmt/format.h"
 #include "tests/unit/search/results/search_world.h"
 
 namespace kindred::search {
@@ -55,6 +56,8 @@ TEST(Syntax, FollowsRedisInParametersPatternsAndPlaces) {
                  {"w'caf?'", "[1 a]"},
                  {"w'*f?s*'", "[1 b]"},
                  {R"(w'c\af*')", "[2 a b]"},
+                 {"@n<>1", "Syntax error at offset 3 near >1"},
+                 {"@n> =1", "Syntax error at offset 4 near =1"},
                  {"@g:[1 2 1 'km']", "[1 a]"}},
                 "PARAMS 4 p new q york");
   EXPECT_EQ(world.Find("-(-cafes)", "WITHSCORES"), world.Find("cafes", "WITHSCORES"));
@@ -102,7 +105,7 @@ TEST(IndexFilter, TakesTheDocumentsForWhichItHolds) {
                                           {"!startswith(@kind,'x')", "[1 b]"},
                                           {"@kind+1", "[0]"}}) {
     SCOPED_TRACE(filter);
-    SearchWorld world(std::string("FILTER ") + filter + " SCHEMA age AS n NUMERIC");
+    SearchWorld world(fmt::format("FILTER {} SCHEMA age AS n NUMERIC", filter));
     world.Hash("a", {"age", "9", "kind", "x"});
     world.Hash("b", {"age", "10", "kind", "y"});
     world.Hash("c", {"other", "1"});
