@@ -199,10 +199,15 @@ def vector_facts(server):
 
 def measure_restart(group):
     server = group.servers[0]
+
+    def is_back():
+        time.sleep(0.5)  # Frequent requests would be a part of the cost.
+        return vector_facts(server)["vectors_in_memory"]
+
     server.kill()
     begin = time.monotonic()
     server.start().wait_ready(120)
-    kindred.wait_until(lambda: vector_facts(server)["vectors_in_memory"], 1800, "the graph is back")
+    kindred.wait_until(is_back, 1800, "the graph is back")
     print(f"\nAfter a kill, the graph was back in {time.monotonic() - begin:.1f} s, "
           f"with {group.cpu_seconds():.1f} s of CPU.", flush=True)
 

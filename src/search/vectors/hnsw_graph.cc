@@ -128,7 +128,11 @@ void HnswGraph::Put(size_t slot, const char* vector) try {
   if (graph.isMarkedDeleted(slot)) graph.unmarkDelete(slot);
   const int top = graph.element_levels_[slot];
   for (int layer = 0; layer <= top; ++layer) library_->Bypass(slot, layer);
+  // In a graph that has grown, a vector has gained links from later ones. So that it keeps its
+  // recall, one that moves takes more than M at once. Only the lowest layer has room for them.
+  if (top == 0) graph.M_ = graph.maxM_ * 3 / 2;
   graph.repairConnectionsForUpdate(&vector, graph.enterpoint_node_, slot, top, graph.maxlevel_);
+  graph.M_ = graph.maxM_;
 } catch (const std::runtime_error&) {
   is_broken_ = true;
 }
