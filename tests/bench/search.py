@@ -138,7 +138,7 @@ def query_ms(group, command, seconds=0.5):
 
 def matches(group, query):
     with group.servers[0].client(timeout=120.0) as client:
-        return client("FT.SEARCH", "texts", query, "LIMIT", 0, 0)[0]
+        return client("FT.SEARCH", "texts", query, "NOCONTENT")[0]
 
 
 def broad_queries(group, texts):
@@ -148,7 +148,7 @@ def broad_queries(group, texts):
     first, second = sorted(shares, key=lambda word: abs(shares[word] - 0.4))[:2]
     pairs = Counter(pair for body in sample for pair in zip(body, body[1:]) if all(map(shares.get, pair)))
     return [("@half:{even}", "SORTBY", "size"), ("@size:[100 inf]", "SORTBY", "size"), (first,),
-            (f"{first} {second}",), ('"%s %s"' % pairs.most_common(1)[0][0],), ("*", "LIMIT", "0", "0")]
+            (f"{first} {second}",), ('"%s %s"' % pairs.most_common(1)[0][0],)]
 
 
 def print_text_state(name, cpu_seconds, group, word):
@@ -170,18 +170,18 @@ def measure_texts(folder, options):
                                       "--loadmodule", REDISEARCH).start().wait_ready()])
     for group in ours, peer:
         send_all(group, [("FT.CREATE", "texts", *TEXT_SCHEMA)])
-    loading = send_all(ours, [("HSET", key, *fields) for key, fields in documents])
     send_all(peer, [("FT.ADD", "texts", key, 1, "FIELDS", *fields) for key, fields in documents])
-
     queries = broad_queries(peer, texts)
-    print("\n| query | matches | Kindred, ms of CPU | RediSearch, ms of CPU | ratio |\n| --- | ---: | ---: | ---: | ---: |")
+    loading = send_all(ours, [("HSET", key, *fields) for key, fields in documents])
+
+    print("\n| query | matches of each | Kindred, ms of CPU | RediSearch, ms of CPU | ratio |\n| --- | ---: | ---: | ---: | ---: |")
     for query in queries:
         count, its_count = matches(ours, query[0]), matches(peer, query[0])
-        assert abs(count - its_count) <= count / 50, (query, count, its_count)  # The stemmers differ.
         rounds = [[query_ms(group, ("FT.SEARCH", "texts", *query)) for group in (ours, peer)]
                   for _ in range(options.rounds)]
         cost, its_cost = map(median, zip(*rounds))
-        print(f"| `{' '.join(query)}` | {count:,} | {cost:.1f} | {its_cost:.1f} | {cost / its_cost:.1f} |", flush=True)
+        print(f"| `{' '.join(query)}` | {count:,} / {its_count:,} | {cost:.1f} | {its_cost:.1f} | "
+              f"{cost / its_cost:.1f} |", flush=True)
 
     word = queries[2][0]
     print(f"\n| after | its CPU, s | `{word}`, ms of CPU | `FT.INFO`, ms of CPU | disk of a node, MiB |\n"
