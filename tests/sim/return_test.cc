@@ -189,6 +189,40 @@ TEST(ReturnSabotage, DistrustTotals) {
   EXPECT_TRUE(IsCaughtWithin(5, &Rules::distrust_totals, EnforcesStaleTotals<By::kNothing>));
 }
 
+// It has not restarted, so it passes for the survivor of an outage.
+TEST(Return, ANodeThatWasCutOffEvictsNothingThoughTheOthersHaveRestarted) {
+  ReturnStory story(1, {});
+  story.ForKeys(0, 1500, {"set", "k", std::string(1000, 'v')});
+  story.CreateIndex();
+  story.Miss(Absence::kCut, [&] {
+    story.ForKeys(500, 1500, {"del", "k"});
+    for (size_t node : {0, 1}) story.world().node(node).tasks_every_ms = 60'000;
+    for (size_t node : {0, 1}) story.world().CrashNode(node);
+    for (size_t node : {0, 1}) story.world().StartNode(node);
+  });
+  story.world().set_message_us(200);
+  ASSERT_TRUE(
+      story.WaitUntil([&] { return !story.view(kAbsent).sync_state(kSelf).is_isolated; }, 2));
+  story.shared(kAbsent).eviction().Set({700'000, EvictionSettings::By::kTime});
+  story.Wait(4);
+  EXPECT_FALSE(story.view(kAbsent).IsCatchingUp(kSelf));
+  EXPECT_EQ(story.Ask(0, {"dbsize"}), ":500\r\n");
+}
+
+// They hear each other sooner than the rest.
+TEST(Return, TwoNodesThatReturnTogetherYield) {
+  ReturnStory story(1, {}, 5);
+  story.SetCut({3, 4}, {0, 1, 2}, true);
+  story.Wait(2);
+  story.SetCut({3, 4}, {0, 1, 2}, false);
+  for (size_t from : {0, 1, 2}) story.world().SetLinkFault(from, 4, {.delay_us = 30'000});
+  for (int ms = 0; story.view(4).sync_state(kSelf).is_catching_up; ++ms) {
+    ASSERT_TRUE(story.view(4).sync_state(kSelf).yields);
+    ASSERT_LT(ms, 5000);
+    story.Wait(0.001);
+  }
+}
+
 std::string BurdensOthersWithItsIndex(uint64_t seed, const Rules& rules) {
   ReturnStory story(seed, rules);
   story.CreateIndex();

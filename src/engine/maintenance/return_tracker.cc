@@ -27,7 +27,9 @@ void ReturnTracker::OnHeartbeat(Peer from, const SyncState& theirs, const Turn& 
   if (own_.is_catching_up && !own_.is_isolated &&
       !Sabotaged(deps_.settings.rules.yield_to_earlier)) {
     was_ahead_.try_emplace(from, theirs.IsAheadOf(own_));
-    own_.yields = std::ranges::any_of(was_ahead_, [](const auto& each) { return each.second; });
+    const bool knows_majority = 2 * (was_ahead_.size() + 1) > turn.view->members().size();
+    own_.yields = !knows_majority ||
+                  std::ranges::any_of(was_ahead_, [](const auto& each) { return each.second; });
   }
   deps_.cluster.SetSyncState(kSelf, own_);
 }
@@ -101,7 +103,8 @@ void ReturnTracker::BeginPass(const Turn& turn) {
   }
 }
 
-// A vnode whose other replicas are down, or further behind, does not hold up the rest.
+// A vnode whose other replicas are down does not hold up the rest. Those that are catching up
+// themselves are awaited, as they may have taken writes without this node before they restarted.
 bool ReturnTracker::HasRepaired(const Turn& turn) const {
   if (Sabotaged(deps_.settings.rules.repair_on_return)) return true;
   const ClusterView& view = *turn.view;
@@ -113,8 +116,7 @@ bool ReturnTracker::HasRepaired(const Turn& turn) const {
     const auto is_awaited = [&](Peer peer) {
       if (peer == kSelf || !replicas.Counts(peer) || repaired_from_.contains(peer)) return false;
       const bool is_dialed = !view.link_up(peer) && !view.gone(peer);
-      return (is_dialed || Hears(peer, turn)) && !view.IsCutOff(peer) &&
-             !own_.IsAheadOf(view.sync_state(peer));
+      return (is_dialed || Hears(peer, turn)) && !view.IsCutOff(peer);
     };
     if (std::ranges::any_of(replicas, is_awaited)) return false;
   }
