@@ -30,6 +30,14 @@ constexpr uint64_t kQuietMs = 1000;     // then the disk may tidy up
 constexpr uint64_t kWorthFreeing = 1 << 20;
 constexpr uint64_t kScarceBytes = 64 << 10;  // and a twentieth of the limit, above it
 
+// Returns whether the data has shrunk. That is progress even if this node has evicted nothing:
+// replicas with empty caches choose the same keys, and another may be the first each time.
+bool UpdateKeptBytes(const Evictor::Deps& deps) {
+  const uint64_t before = deps.eviction.kept_bytes();
+  deps.eviction.set_kept_bytes(deps.stripes.KeptBytes());
+  return deps.eviction.kept_bytes() < before;
+}
+
 }  // namespace
 
 Evictor::Evictor(const Deps& deps)
@@ -41,13 +49,15 @@ Evictor::Evictor(const Deps& deps)
 void Evictor::OnTick(const Turn& turn) {
   if (turn.loop != 0) return;
   may_evict_ = std::clamp<size_t>(kPerMs * (turn.now_ms - now_ms_), kPerTickMin, kPerTickMax);
+  // A pause of this node does not show that eviction is stuck.
+  if (turn.now_ms >= now_ms_ + kStuckMs / 2) room_ms_ = turn.now_ms;
   now_ms_ = turn.now_ms;
   Eviction& eviction = deps_.eviction;
   Heed(eviction.settings(), turn);
   NoteSyncState(turn);
   CountUses(turn);
   counter_.OnTick(settings_.bytes_max != 0, turn);
-  eviction.set_kept_bytes(deps_.stripes.KeptBytes());
+  if (UpdateKeptBytes(deps_)) room_ms_ = turn.now_ms;
   if (settings_.bytes_max == 0) return;
   if (Excess() == 0 || TakesAll(turn)) {
     room_ms_ = turn.now_ms;
@@ -248,7 +258,7 @@ bool Evictor::Evict(const Turn& turn) {
     going_bytes_ += key.bytes;
     EvictKey(key.record_key, turn);
   }
-  deps_.eviction.set_kept_bytes(deps_.stripes.KeptBytes());
+  if (UpdateKeptBytes(deps_)) room_ms_ = turn.now_ms;
   return count > 0;
 }
 

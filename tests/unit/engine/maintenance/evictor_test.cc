@@ -263,6 +263,28 @@ TEST_F(KeysUsedElsewhere, GoOnlyWhenNoOthersAreFound) {
   EXPECT_LT(ms, 500u);
 }
 
+TEST_F(KeysUsedElsewhere, WritesAreRefusedOnlyWhenNoNodeMakesRoom) {
+  Limit(10, By::kTime);
+  std::string key;
+  LocateKey(node_->view().topology(), "shrinks", 0, &key);
+  Record record;
+  for (size_t bytes = 1000; bytes > 0; bytes -= 100) {
+    Version version;
+    version.dot = {9, TimeOfMs(now_ms_)};
+    version.kind = Kind::kString;
+    version.payload = std::string(bytes, 'v');
+    record = Put(record, record.context, version);
+    Receive(1, Replicate{0, key, record, TimeOfMs(now_ms_)});
+    Pass(200);
+    ASSERT_EQ(eviction().room(), Room::kScarce);
+  }
+  now_ms_ += 2000;  // a pause
+  Pass(5);
+  EXPECT_EQ(eviction().room(), Room::kScarce);
+  Pass(1100);
+  EXPECT_EQ(eviction().room(), Room::kNone);
+}
+
 TEST_F(KeysUsedElsewhere, AreSparedThoughAnotherReplicaIsLate) {
   const uint64_t ms = MsUntilAKeyGoes(1);
   EXPECT_GT(ms, 200u);
