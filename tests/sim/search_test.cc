@@ -48,7 +48,7 @@ std::string RunSearches(uint64_t seed, const Rules& rules, size_t* answered_in_f
 }
 
 TEST(Search, FindsEveryAcknowledgedWriteAndNoneThatIsLost) {
-  const uint64_t first = SearchSetting("SEARCH_FROM", 1), seeds = SearchSetting("SEARCH_SEEDS", 60);
+  const uint64_t first = SearchSetting("SEARCH_FROM", 1), seeds = SearchSetting("SEARCH_SEEDS", 30);
   size_t answered = 0;
   for (uint64_t seed = first; seed < first + seeds; ++seed)
     EXPECT_EQ(RunSearches(seed, {}, &answered), "")

@@ -67,6 +67,7 @@ World::World(uint64_t seed, const WorldOptions& options)
       failing_disks_(Hash64("failing disks", seed)),
       restarts_(Hash64("restarts", seed)),
       sites_(Hash64("sites", seed)),
+      faults_(Hash64("faults", seed)),
       options_(options) {
   const size_t drawn = options.duels ? 3 : OneOf<size_t>(random_, {3, 3, 3, 3, 4, 5, 7});
   size_t size = options.stand_ins ? 5 : options.moves ? drawn + 1 : drawn;
@@ -719,25 +720,27 @@ void World::DrawRestart() {
 
 void World::DrawFault() {
   if (healed_) return;
+  // The answers of a mild world are counted, so one more message must not change its faults.
+  Random& random = options_.mild ? faults_ : random_;
   if (options_.lost_disks && losses_.Chance(0.2)) {
     const size_t lost = losses_.Below(nodes_.size());
     if (MayLoseDisk(lost)) LoseDisk(lost);
   }
-  const size_t node = random_.Below(nodes_.size());
-  const size_t other = (node + 1 + random_.Below(nodes_.size() - 1)) % nodes_.size();
+  const size_t node = random.Below(nodes_.size());
+  const size_t other = (node + 1 + random.Below(nodes_.size() - 1)) % nodes_.size();
   const double all = crash_weight_ + cut_weight_ + pause_weight_ + reset_weight_ + doubt_weight_;
-  double draw = random_.UniformDouble() * all;
+  double draw = random.UniformDouble() * all;
   if ((draw -= crash_weight_) < 0) {
     CrashNode(node);
-    const bool quickly = options_.leases && random_.Chance(0.5);
-    After(random_.Below(quickly ? 20'000 : 300'000), [this, node] { StartNode(node); });
+    const bool quickly = options_.leases && random.Chance(0.5);
+    After(random.Below(quickly ? 20'000 : 300'000), [this, node] { StartNode(node); });
   } else if ((draw -= cut_weight_) < 0) {
-    const bool both_ways = random_.Chance(0.6);
+    const bool both_ways = random.Chance(0.6);
     Trace("cut " + std::to_string(node) + " " + std::to_string(other));
-    Cut(node, other, random_.Below(500'000));
-    if (both_ways) Cut(other, node, random_.Below(500'000));
+    Cut(node, other, random.Below(500'000));
+    if (both_ways) Cut(other, node, random.Below(500'000));
   } else if ((draw -= pause_weight_) < 0) {
-    PauseNode(node, random_.Below(400'000));
+    PauseNode(node, random.Below(400'000));
   } else if ((draw -= reset_weight_) < 0) {
     Trace("reset " + std::to_string(node) + " " + std::to_string(other));
     BreakLink(node, other, kNoticedWithinUs);
@@ -747,7 +750,7 @@ void World::DrawFault() {
     Trace("doubt " + std::to_string(node) + " " + std::to_string(other));
     BreakLink(node, other, 0);
   }
-  After(1 + random_.Below(2 * fault_every_us_), [this] { DrawFault(); });
+  After(1 + random.Below(2 * fault_every_us_), [this] { DrawFault(); });
 }
 
 // A first write takes two round trips and a sync within one grant. Where a grant is shorter than

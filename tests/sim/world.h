@@ -328,6 +328,7 @@ class World {
   Random failing_disks_;
   Random restarts_;
   Random sites_;
+  Random faults_;
   SiteLayout layout_;
   const WorldOptions options_;
   uint64_t now_us_ = 0;
