@@ -42,7 +42,7 @@ class MomentStory {
     ++open_;
     const auto done = [this, number, then, lacked = lacks_majority()](const std::string& reply) {
       const bool is_refused = reply.starts_with("-NOQUORUM") && !reply.ends_with("take effect\r\n");
-      if (is_refused && (lacked || lacks_majority())) {
+      if (is_refused && (lacked || lacks_majority()) && !op.view(0).topology().is_moving()) {
         calls[number] = {{}, calls[number].start, world.now_us()};  // it must have no effect
       } else if (reply.starts_with('-')) {
         error_ = calls[number].commands[0].words[0] + ": " + reply;
@@ -120,6 +120,8 @@ class MomentStory {
   Operator op;
   World& world = op.world();
   std::vector<StoreCall> calls;
+  Atomicity atomicity = Atomicity::kAuto;
+  // Then a command may be refused, but not before a join is complete.
   std::function<bool()> lacks_majority = [] { return false; };
 
  private:
@@ -141,7 +143,7 @@ class MomentStory {
     Request request{.args = {},
                     .consistency = &consistency,
                     .deadline_ms = world.NowMs(node) + Settings().request_timeout_ms,
-                    .atomicity = Atomicity::kAuto,
+                    .atomicity = atomicity,
                     .connection = calls.size(),
                     .multi = multi.size() > 1};
     std::vector<std::vector<std::string_view>> views;
@@ -188,6 +190,18 @@ std::string FlushesWhileOneIsDown(uint64_t seed, const Rules& rules) {
   AddMixedClients(story, story.world.size() - 1);
   story.AddClient(0, &MomentStory::Flush, 50'000);
   return story.RunFor(1.5);
+}
+
+std::string FlushesWhileOneReturns(uint64_t seed, const Rules& rules) {
+  MomentStory story(seed, Operator::Servers(seed % 2 == 0 ? 3 : 5, rules));
+  story.DelayLinks();
+  const size_t last = story.world.size() - 1;
+  AddMixedClients(story, last);
+  story.AddClient(0, &MomentStory::Flush, 100'000);
+  story.op.Wait(0.2);
+  story.world.RestartInOrder(last, story.Below(800'000));
+  story.AddClient(last, &MomentStory::Read);
+  return story.RunFor(0.8);
 }
 
 std::string SwapsAndFlushes(uint64_t seed, const Rules& rules) {
@@ -269,6 +283,43 @@ std::string FlushBetweenShares(uint64_t seed, const Rules& rules) {
   return story.RunFor(0);
 }
 
+// A transaction on one vnode makes a hash with pages. A flush overtakes one of its messages.
+std::string FlushBehindANewTree(uint64_t seed, const Rules& rules) {
+  MomentStory story(seed, Operator::Servers(3, rules));
+  const auto vnode_of = [&](const std::string& key) {
+    const Topology& topology = story.op.view(0).topology();
+    return topology.VnodeOf(topology.SlotOf(key));
+  };
+  const std::string hash = story.KeyWithPrimary(2);
+  std::string other = "o";
+  while (vnode_of(other) != vnode_of(hash)) other += "o";
+  story.world.SetLinkFault(1, 2, {.delay_us = 120'000});
+  story.Send(1, {{0, {"hset", hash, "f", std::string(9000, 'v')}}, {0, {"set", other, "1"}}});
+  story.op.Wait(0.04 + 0.12 * static_cast<double>(seed % 3));
+  story.Send(0, {{0, {"flushdb"}}});
+  story.op.Wait(2);
+  if (story.calls[0].reply.empty() || story.calls[1].reply.empty()) return "a command has failed";
+  const bool has_hash = story.op.Ask(0, {"hget", hash, "f"}).starts_with("$9000");
+  return has_hash == (story.op.Ask(0, {"exists", other}) == ":1\r\n") ? "" : "half is left";
+}
+
+// The primary dies before the replicas hear that the MOVE is decided.
+std::string FlushOfTheSourceOfAMove(uint64_t seed, const Rules& rules) {
+  MomentStory story(seed, Operator::Servers(3, rules));
+  const std::string key = story.KeyWithPrimary(2);
+  story.Send(2, {{0, {"set", key, "1"}}});
+  story.op.Wait(0.05);
+  story.Send(2, {{0, {"move", key, "1"}}}, [&] {
+    story.world.After(1, [&] {
+      story.world.CrashNode(2);
+      story.Send(0, {{0, {"flushdb"}}});
+    });
+  });
+  story.op.Wait(2);
+  story.Send(0, {{1, {"get", key}}});
+  return story.RunFor(0);
+}
+
 // The holds of two nodes lapse before the watermark reaches them.
 std::string FlushAfterALapse(uint64_t seed, const Rules& rules) {
   MomentStory story(seed, Operator::Servers(3, rules));
@@ -292,6 +343,7 @@ std::string NodeJoins(uint64_t seed, const Rules& rules) {
   MomentStory story(seed, Operator::Servers(members, rules, /*joiner=*/true));
   for (size_t client = 0; client < 4; ++client)
     story.AddClient(client % members, &MomentStory::OnAllKeys);
+  story.AddClient(0, &MomentStory::Read);
   // The members' links to it come up a moment after it has joined.
   for (size_t node = 0; node < members; ++node)
     story.world.SetLinkFault(node, members, {.refuses = true});
@@ -302,6 +354,21 @@ std::string NodeJoins(uint64_t seed, const Rules& rules) {
   story.op.Wait(0.03);
   for (size_t node = 0; node < members; ++node) story.world.SetLinkFault(node, members, {});
   return story.RunFor(0.7);
+}
+
+// So many keys stand between the two that other clients write meanwhile.
+std::string DeletesAKeyTwice(uint64_t seed, const Rules& rules) {
+  MomentStory story(seed, Operator::Servers(3, rules));
+  story.atomicity = Atomicity::kOff;
+  std::vector<std::string> del = {"del", "a"};
+  for (int i = 0; i < 3000; ++i) del.push_back(std::to_string(i));
+  del.emplace_back("a");
+  for (int i = 0; i < 40; ++i) {
+    story.Send(1, {{0, {"incr", "a"}}});
+    if (i == 10) story.Send(0, {{0, del}});
+    story.op.Wait(0.003);
+  }
+  return story.RunFor(0);
 }
 
 // A reads x under a lease and writes y. B overwrites x before A is decided. So A comes first, and
@@ -349,6 +416,9 @@ TEST(OneMoment, WritesWaitForTheWatermark) { ExpectOneMoment(WritesDuringAHold);
 TEST(OneMoment, ReadsWaitForTheWatermark) { ExpectOneMoment(ReadsDuringAHold); }
 TEST(OneMoment, AFlushBetweenTwoShares) { ExpectOneMoment(FlushBetweenShares<0>); }
 TEST(OneMoment, AFlushOfOneOfTwoDatabases) { ExpectOneMoment(FlushBetweenShares<1>); }
+TEST(OneMoment, FlushesWhileANodeRestarts) { ExpectOneMoment(FlushesWhileOneReturns); }
+TEST(OneMoment, AFlushBehindANewTree) { ExpectOneMoment(FlushBehindANewTree); }
+TEST(OneMoment, AMovedKeyOutlivesAFlushOfItsSource) { ExpectOneMoment(FlushOfTheSourceOfAMove); }
 TEST(OneMoment, Swaps) { ExpectOneMoment(SwapsAndFlushes); }
 TEST(OneMoment, CommandsOnSeveralKeysWhileANodeJoins) { ExpectOneMoment(NodeJoins); }
 TEST(OneMoment, NoClientSeesAWriteWithoutTheTransactionBeforeIt) {
@@ -375,6 +445,13 @@ TEST(OneMomentSabotage, OfFlushes) {
   EXPECT_TRUE(IsCaughtWithin(20, &Rules::flush_reads, FlushBetweenShares<1>));
   EXPECT_TRUE(IsCaughtWithin(20, &Rules::refuse_absent, FlushPastAPrimary));
   EXPECT_TRUE(IsCaughtWithin(20, &Rules::repeat_lapsed, FlushAfterALapse));
+  EXPECT_TRUE(IsCaughtWithin(20, &Rules::date_new_trees, FlushBehindANewTree));
+  EXPECT_TRUE(IsCaughtWithin(20, &Rules::outlive_flush, FlushOfTheSourceOfAMove));
+}
+
+TEST(OneMomentSabotage, OfCommandsOnSeveralKeys) {
+  EXPECT_TRUE(IsCaughtWithin(40, &Rules::await_joiner, NodeJoins));
+  EXPECT_TRUE(IsCaughtWithin(20, &Rules::split_key_once, DeletesAKeyTwice));
 }
 
 TEST(OneMomentSabotage, OfSwaps) {
