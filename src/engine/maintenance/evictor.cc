@@ -25,7 +25,8 @@ constexpr uint64_t kInVainMaxMs = 250;  // well below kStuckMs
 constexpr uint64_t kUsesMs = 100;       // the clock of uses is as fine as that
 constexpr uint64_t kAskedMs = 600'000;  // so long others' interest lasts
 constexpr uint64_t kFirstLookMs = 100;  // a limit is new, and the data not counted yet
-constexpr uint64_t kStuckMs = 1000;     // without any key that goes
+constexpr uint64_t kStuckMs = 1000;     // without any key that goes,
+constexpr uint64_t kSlowMs = 10'000;    // or so long if no fault explains that
 constexpr uint64_t kQuietMs = 1000;     // then the disk may tidy up
 constexpr uint64_t kWorthFreeing = 1 << 20;
 constexpr uint64_t kScarceBytes = 64 << 10;  // and a twentieth of the limit, above it
@@ -36,6 +37,12 @@ bool UpdateKeptBytes(const Evictor::Deps& deps) {
   const uint64_t before = deps.eviction.kept_bytes();
   deps.eviction.set_kept_bytes(deps.stripes.KeptBytes());
   return deps.eviction.kept_bytes() < before;
+}
+
+bool AreMostWritable(const ClusterView& view) {
+  const auto writable = std::ranges::count_if(
+      view.members(), [&](Peer peer) { return view.alive(peer) && !view.refuses_writes(peer); });
+  return 2 * static_cast<size_t>(writable) > view.members().size();
 }
 
 }  // namespace
@@ -49,8 +56,6 @@ Evictor::Evictor(const Deps& deps)
 void Evictor::OnTick(const Turn& turn) {
   if (turn.loop != 0) return;
   may_evict_ = std::clamp<size_t>(kPerMs * (turn.now_ms - now_ms_), kPerTickMin, kPerTickMax);
-  // A pause of this node does not show that eviction is stuck.
-  if (turn.now_ms >= now_ms_ + kStuckMs / 2) room_ms_ = turn.now_ms;
   now_ms_ = turn.now_ms;
   Eviction& eviction = deps_.eviction;
   Heed(eviction.settings(), turn);
@@ -168,7 +173,8 @@ Eviction::Room Evictor::FindRoom(const Turn& turn) const {
   if (excess == 0 || TakesAll(turn)) return Room::kSome;
   if (settings_.by == By::kNothing || victims_.finds_nothing()) return Room::kNone;
   if (excess <= settings_.bytes_max / 20 + kScarceBytes) return Room::kSome;
-  const bool is_stuck = turn.now_ms >= std::max(room_ms_, gone_ms_) + kStuckMs;
+  const uint64_t wait_ms = deps_.disk.failed() || !AreMostWritable(*turn.view) ? kStuckMs : kSlowMs;
+  const bool is_stuck = turn.now_ms >= std::max(room_ms_, gone_ms_) + wait_ms;
   return is_stuck ? Room::kNone : Room::kScarce;
 }
 

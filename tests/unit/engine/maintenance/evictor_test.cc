@@ -278,11 +278,18 @@ TEST_F(KeysUsedElsewhere, WritesAreRefusedOnlyWhenNoNodeMakesRoom) {
     Pass(200);
     ASSERT_EQ(eviction().room(), Room::kScarce);
   }
-  now_ms_ += 2000;  // a pause
-  Pass(5);
-  EXPECT_EQ(eviction().room(), Room::kScarce);
   Pass(1100);
   EXPECT_EQ(eviction().room(), Room::kNone);
+}
+
+TEST_F(KeysUsedElsewhere, WritesWaitForSlowReplicas) {
+  Limit(10, By::kTime);
+  for (int ms = 400; ms <= 10'400; ms += 400) {
+    now_ms_ += 395;
+    for (Peer peer : {1, 2}) shared_->cluster().OnHeard(peer, 0, now_ms_);
+    Pass(5);
+    ASSERT_EQ(eviction().room(), ms <= 10'000 ? Room::kScarce : Room::kNone) << ms;
+  }
 }
 
 TEST_F(KeysUsedElsewhere, AreSparedThoughAnotherReplicaIsLate) {
