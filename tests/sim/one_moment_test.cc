@@ -120,6 +120,8 @@ class MomentStory {
   Operator op;
   World& world = op.world();
   std::vector<StoreCall> calls;
+  Consistency consistency;
+  uint8_t protocol = 0;  // as HELLO in a MULTI sets it; then the coordinator computes that
   Atomicity atomicity = Atomicity::kAuto;
   // Then a command may be refused, but not before a join is complete.
   std::function<bool()> lacks_majority = [] { return false; };
@@ -139,7 +141,6 @@ class MomentStory {
 
   void Submit(size_t node, const Multi& multi, const TestNode::Done& done) {
     static constexpr CommandRow kSwap{.name = "swapdb", .arity = 3, .kind = RowKind::kKeyspace};
-    const Consistency consistency;
     Request request{.args = {},
                     .consistency = &consistency,
                     .deadline_ms = world.NowMs(node) + Settings().request_timeout_ms,
@@ -152,7 +153,7 @@ class MomentStory {
       request.row = words[0] == "swapdb" ? &kSwap : NodeCommands().Find(words[0]);
       request.args = views.emplace_back(words.begin(), words.end());
       request.db = db;
-      request.commands.push_back({request.row, request.args, db});
+      request.commands.push_back({request.row, request.args, db, protocol});
     }
     if (request.multi || views.front().front() == "move")
       return world.node(node).SubmitCompound(request, world.NowMs(node), done);
@@ -291,11 +292,12 @@ std::string FlushBehindANewTree(uint64_t seed, const Rules& rules) {
     return topology.VnodeOf(topology.SlotOf(key));
   };
   const std::string hash = story.KeyWithPrimary(2);
+  story.protocol = 2;
   std::string other = "o";
   while (vnode_of(other) != vnode_of(hash)) other += "o";
   story.world.SetLinkFault(1, 2, {.delay_us = 120'000});
   story.Send(1, {{0, {"hset", hash, "f", std::string(9000, 'v')}}, {0, {"set", other, "1"}}});
-  story.op.Wait(0.04 + 0.12 * static_cast<double>(seed % 3));
+  story.op.Wait(0.04 + 0.12 * static_cast<double>(seed % 4));
   story.Send(0, {{0, {"flushdb"}}});
   story.op.Wait(2);
   if (story.calls[0].reply.empty() || story.calls[1].reply.empty()) return "a command has failed";
@@ -338,12 +340,21 @@ std::string FlushAfterALapse(uint64_t seed, const Rules& rules) {
   return story.RunFor(2);
 }
 
+// So many keys stand between these two that other commands run meanwhile, if it goes key by key.
+MomentStory::Multi WideDelete(const std::string& first, const std::string& last) {
+  std::vector<std::string> words = {"del", first};
+  for (int i = 0; i < 990; ++i) words.push_back(std::to_string(i));
+  words.push_back(last);
+  return {{0, words}};
+}
+
 std::string NodeJoins(uint64_t seed, const Rules& rules) {
   const size_t members = 1 + seed % 2;
   MomentStory story(seed, Operator::Servers(members, rules, /*joiner=*/true));
   for (size_t client = 0; client < 4; ++client)
     story.AddClient(client % members, &MomentStory::OnAllKeys);
   story.AddClient(0, &MomentStory::Read);
+  story.consistency.strict = seed % 4 == 0;
   // The members' links to it come up a moment after it has joined.
   for (size_t node = 0; node < members; ++node)
     story.world.SetLinkFault(node, members, {.refuses = true});
@@ -356,16 +367,27 @@ std::string NodeJoins(uint64_t seed, const Rules& rules) {
   return story.RunFor(0.7);
 }
 
-// So many keys stand between the two that other clients write meanwhile.
+std::string DeletesWhileANodeJoins(uint64_t seed, const Rules& rules) {
+  MomentStory story(seed, Operator::Servers(1, rules, /*joiner=*/true));
+  story.Send(0, {{0, {"mset", "a", "1", "b", "1"}}});
+  story.world.SetLinkFault(0, 1, {.refuses = true});
+  story.op.Join(1, 0);
+  if (!story.op.WaitUntil([&] { return !story.op.view(0).is_alone(); }, 2))
+    return "it has not joined";
+  story.world.SetLinkFault(0, 1, {});  // the link is up again within 30 ms
+  story.Send(0, WideDelete("a", "b"));
+  story.consistency.strict = true;
+  story.Send(0, {{0, {"get", "a"}}});
+  for (int i = 0; i < 3; ++i) story.AddClient(0, &MomentStory::Read, 500);
+  return story.RunFor(0.1);
+}
+
 std::string DeletesAKeyTwice(uint64_t seed, const Rules& rules) {
   MomentStory story(seed, Operator::Servers(3, rules));
   story.atomicity = Atomicity::kOff;
-  std::vector<std::string> del = {"del", "a"};
-  for (int i = 0; i < 3000; ++i) del.push_back(std::to_string(i));
-  del.emplace_back("a");
   for (int i = 0; i < 40; ++i) {
     story.Send(1, {{0, {"incr", "a"}}});
-    if (i == 10) story.Send(0, {{0, del}});
+    if (i == 10) story.Send(0, WideDelete("a", "a"));
     story.op.Wait(0.003);
   }
   return story.RunFor(0);
@@ -421,6 +443,7 @@ TEST(OneMoment, AFlushBehindANewTree) { ExpectOneMoment(FlushBehindANewTree); }
 TEST(OneMoment, AMovedKeyOutlivesAFlushOfItsSource) { ExpectOneMoment(FlushOfTheSourceOfAMove); }
 TEST(OneMoment, Swaps) { ExpectOneMoment(SwapsAndFlushes); }
 TEST(OneMoment, CommandsOnSeveralKeysWhileANodeJoins) { ExpectOneMoment(NodeJoins); }
+TEST(OneMoment, AWideCommandWhileANodeJoins) { ExpectOneMoment(DeletesWhileANodeJoins); }
 TEST(OneMoment, NoClientSeesAWriteWithoutTheTransactionBeforeIt) {
   ExpectOneMoment(LaterWriteOvertakes);
 }
@@ -450,7 +473,7 @@ TEST(OneMomentSabotage, OfFlushes) {
 }
 
 TEST(OneMomentSabotage, OfCommandsOnSeveralKeys) {
-  EXPECT_TRUE(IsCaughtWithin(40, &Rules::await_joiner, NodeJoins));
+  EXPECT_TRUE(IsCaughtWithin(60, &Rules::await_joiner, DeletesWhileANodeJoins));
   EXPECT_TRUE(IsCaughtWithin(20, &Rules::split_key_once, DeletesAKeyTwice));
 }
 

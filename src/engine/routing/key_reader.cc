@@ -43,6 +43,14 @@ bool IsCutOffFromMajority(const ClusterView& view, uint32_t vnode, const Level& 
          std::ranges::any_of(replicas, [&](Peer peer) { return view.IsRelayed(peer); });
 }
 
+// The links to a node that has just joined come up in a moment.
+bool AwaitsJoiner(const ClusterView& view, const ReplicaSet& replicas, uint32_t need) {
+  PeerList expected;
+  std::ranges::copy_if(replicas, std::back_inserter(expected),
+                       [&](Peer peer) { return !view.gone(peer); });
+  return view.topology().is_moving() && replicas.Suffice(expected, need);
+}
+
 // A site without a majority of all replicas goes on taking local writes, so it mends among its own
 // replicas, as a local read does. Null: the key is mended among all.
 const ReplicaSet* SiteToMend(const ClusterView& view, uint32_t vnode) {
@@ -194,6 +202,10 @@ void KeyReader::Begin(Reading& reading, const Turn& turn) {
   if (can_suffice && reading.read->takes_leased() && AsksOne(turn)) {
     reading.awaits = Awaits::kQuorum;
     return AskMore(reading, 1, turn);
+  }
+  if (!can_suffice && reading.what_for == For::kJob && AwaitsJoiner(*turn.view, replicas, need)) {
+    reading.awaits = Awaits::kReplicas;
+    return;
   }
   if (can_suffice || site != nullptr || !AskStandIns(reading, need, turn))
     AskQuorum(reading, need, turn);
