@@ -78,10 +78,10 @@ size_t CountChangedKeys(const GroupKeys& keys, std::span<const Change> changes) 
 
 }  // namespace
 
-TransactionRun::TransactionRun(const CoordinatorParts& parts, TransactionStarter& starter,
-                               std::vector<Job> jobs, const Turn& turn)
+TransactionRun::TransactionRun(const CoordinatorParts& parts, Admit admit, std::vector<Job> jobs,
+                               const Turn& turn)
     : parts_(parts),
-      starter_(starter),
+      admit_(std::move(admit)),
       jobs_(std::move(jobs)),
       terms_(jobs_.front().Part(jobs_.front().commands, nullptr)),
       reads_(jobs_, turn.topology()) {
@@ -200,7 +200,7 @@ bool TransactionRun::AwaitsRoom(void (TransactionRun::*step)(const Turn&)) {
   if (ticket_ != nullptr || decision_.is_open() || std::ranges::none_of(jobs_, is_wide))
     return false;
   ticket_ = std::make_shared<const size_t>(reads_.size());
-  return !starter_.Admit(ticket_, [self = shared_from_this(), step](const Turn& then) {
+  return !admit_(ticket_, [self = shared_from_this(), step](const Turn& then) {
     ExtendDeadline(&self->terms_.deadline_ms, then);
     ((*self).*step)(then);
   });

@@ -21,6 +21,7 @@
 #ifndef KINDRED_COORDINATOR_TRANSACTION_RUN_H_
 #define KINDRED_COORDINATOR_TRANSACTION_RUN_H_
 
+#include <functional>
 #include <initializer_list>
 #include <memory>
 #include <vector>
@@ -28,7 +29,7 @@
 #include "coordinator/commit_record.h"
 #include "coordinator/computation.h"
 #include "coordinator/read_set.h"
-#include "coordinator/transaction_starter.h"
+#include "loop/waits.h"
 #include "routing/contended_keys.h"
 #include "routing/part_sender.h"
 
@@ -36,8 +37,11 @@ namespace kindred {
 
 class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
  public:
+  // See TransactionStarter::Admit.
+  using Admit = std::function<bool(const std::shared_ptr<const size_t>& ticket, Waits::Then then)>;
+
   // REQUIRES: the jobs MayRunTogether
-  TransactionRun(const CoordinatorParts& parts, TransactionStarter& starter, std::vector<Job> jobs,
+  TransactionRun(const CoordinatorParts& parts, Admit admit, std::vector<Job> jobs,
                  const Turn& turn);
 
   void Start(const Turn& turn);
@@ -106,8 +110,8 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
   void ReadAt(uint64_t at_ms, const Turn& turn);
 
   const CoordinatorParts& parts_;
-  TransactionStarter& starter_;
-  TransactionStarter::Ticket ticket_;
+  const Admit admit_;
+  std::shared_ptr<const size_t> ticket_;
   std::vector<Job> jobs_;                  // that have not ended
   Job terms_;                              // of its parts
   const uint64_t writer_ = terms_.writer;  // of its jobs

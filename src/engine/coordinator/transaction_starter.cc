@@ -92,7 +92,10 @@ bool TransactionStarter::MayShare(const Job& job, const Turn& turn) const {
 }
 
 void TransactionStarter::Run(std::vector<Job> jobs, const Turn& turn) {
-  std::make_shared<TransactionRun>(parts_, *this, std::move(jobs), turn)->Start(turn);
+  const auto admit = [this](const Ticket& ticket, Waits::Then then) {
+    return Admit(ticket, std::move(then));
+  };
+  std::make_shared<TransactionRun>(parts_, admit, std::move(jobs), turn)->Start(turn);
 }
 
 }  // namespace kindred
