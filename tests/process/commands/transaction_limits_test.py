@@ -1,11 +1,10 @@
 """How large a transaction may be, what it fetches, and that it keeps to maxmemory."""
 
 import itertools
-import os
 import pathlib
 
 from kindred import Cluster, ReplyError, check_time, run, temporary_directory, wait_until
-from wide_load import SET_KEYS, multi, pairs
+from wide_load import SET_KEYS, cpu_seconds, multi, pairs
 
 
 def keys_elsewhere(server, count):
@@ -120,11 +119,6 @@ SHAPES = {
     "messages": lambda name, count: multi([("incr", name), ("publish", name, "m")] * (count // 2)),
     "watch": lambda name, count: [("watch", *(f"{name}:{n}" for n in range(count))), *multi([("incr", name)])],
 }
-
-
-def cpu_seconds(cluster):
-    ticks = (pathlib.Path(f"/proc/{server.pid}/stat").read_text().split()[13:15] for server in cluster)
-    return sum(int(user) + int(system) for user, system in ticks) / os.sysconf("SC_CLK_TCK")
 
 
 def test_time_is_linear(_):

@@ -2,6 +2,8 @@
 
 import concurrent.futures
 import dataclasses
+import os
+import pathlib
 import time
 
 from kindred import Client, ReplyError
@@ -39,6 +41,11 @@ ROUNDS = {
     "script": lambda keys, value: [("eval", SET_KEYS, len(keys), *keys, value)],
     "undeclared": lambda keys, value: [("eval", SET_BUILT_KEYS, 0, value, keys[0], len(keys))],
 }
+
+
+def cpu_seconds(cluster):
+    ticks = (pathlib.Path(f"/proc/{server.pid}/stat").read_text().split()[13:15] for server in cluster)
+    return sum(int(user) + int(system) for user, system in ticks) / os.sysconf("SC_CLK_TCK")
 
 
 @dataclasses.dataclass
