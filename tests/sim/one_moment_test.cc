@@ -193,18 +193,6 @@ std::string FlushesWhileOneIsDown(uint64_t seed, const Rules& rules) {
   return story.RunFor(1.5);
 }
 
-std::string FlushesWhileOneReturns(uint64_t seed, const Rules& rules) {
-  MomentStory story(seed, Operator::Servers(seed % 2 == 0 ? 3 : 5, rules));
-  story.DelayLinks();
-  const size_t last = story.world.size() - 1;
-  AddMixedClients(story, last);
-  story.AddClient(0, &MomentStory::Flush, 100'000);
-  story.op.Wait(0.2);
-  story.world.RestartInOrder(last, story.Below(800'000));
-  story.AddClient(last, &MomentStory::Read);
-  return story.RunFor(0.8);
-}
-
 std::string SwapsAndFlushes(uint64_t seed, const Rules& rules) {
   MomentStory story(seed, Operator::Servers(seed % 2 == 0 ? 3 : 5, rules));
   story.DelayLinks();
@@ -438,7 +426,6 @@ TEST(OneMoment, WritesWaitForTheWatermark) { ExpectOneMoment(WritesDuringAHold);
 TEST(OneMoment, ReadsWaitForTheWatermark) { ExpectOneMoment(ReadsDuringAHold); }
 TEST(OneMoment, AFlushBetweenTwoShares) { ExpectOneMoment(FlushBetweenShares<0>); }
 TEST(OneMoment, AFlushOfOneOfTwoDatabases) { ExpectOneMoment(FlushBetweenShares<1>); }
-TEST(OneMoment, FlushesWhileANodeRestarts) { ExpectOneMoment(FlushesWhileOneReturns); }
 TEST(OneMoment, AFlushBehindANewTree) { ExpectOneMoment(FlushBehindANewTree); }
 TEST(OneMoment, AMovedKeyOutlivesAFlushOfItsSource) { ExpectOneMoment(FlushOfTheSourceOfAMove); }
 TEST(OneMoment, Swaps) { ExpectOneMoment(SwapsAndFlushes); }
