@@ -25,10 +25,25 @@ constexpr uint64_t kInVainMaxMs = 250;  // well below kStuckMs
 constexpr uint64_t kUsesMs = 100;       // the clock of uses is as fine as that
 constexpr uint64_t kAskedMs = 600'000;  // so long others' interest lasts
 constexpr uint64_t kFirstLookMs = 100;  // a limit is new, and the data not counted yet
-constexpr uint64_t kStuckMs = 1000;     // without any key that goes
+constexpr uint64_t kStuckMs = 1000;     // without any key that goes,
+constexpr uint64_t kSlowMs = 10'000;    // or so long if no fault explains that
 constexpr uint64_t kQuietMs = 1000;     // then the disk may tidy up
 constexpr uint64_t kWorthFreeing = 1 << 20;
 constexpr uint64_t kScarceBytes = 64 << 10;  // and a twentieth of the limit, above it
+
+// Returns whether the data has shrunk. That is progress even if this node has evicted nothing:
+// replicas with empty caches choose the same keys, and another may be the first each time.
+bool UpdateKeptBytes(const Evictor::Deps& deps) {
+  const uint64_t before = deps.eviction.kept_bytes();
+  deps.eviction.set_kept_bytes(deps.stripes.KeptBytes());
+  return deps.eviction.kept_bytes() < before;
+}
+
+bool AreMostWritable(const ClusterView& view) {
+  const auto writable = std::ranges::count_if(
+      view.members(), [&](Peer peer) { return view.alive(peer) && !view.refuses_writes(peer); });
+  return 2 * static_cast<size_t>(writable) > view.members().size();
+}
 
 }  // namespace
 
@@ -47,7 +62,7 @@ void Evictor::OnTick(const Turn& turn) {
   NoteSyncState(turn);
   CountUses(turn);
   counter_.OnTick(settings_.bytes_max != 0, turn);
-  eviction.set_kept_bytes(deps_.stripes.KeptBytes());
+  if (UpdateKeptBytes(deps_)) room_ms_ = turn.now_ms;
   if (settings_.bytes_max == 0) return;
   if (Excess() == 0 || TakesAll(turn)) {
     room_ms_ = turn.now_ms;
@@ -158,7 +173,8 @@ Eviction::Room Evictor::FindRoom(const Turn& turn) const {
   if (excess == 0 || TakesAll(turn)) return Room::kSome;
   if (settings_.by == By::kNothing || victims_.finds_nothing()) return Room::kNone;
   if (excess <= settings_.bytes_max / 20 + kScarceBytes) return Room::kSome;
-  const bool is_stuck = turn.now_ms >= std::max(room_ms_, gone_ms_) + kStuckMs;
+  const uint64_t wait_ms = deps_.disk.failed() || !AreMostWritable(*turn.view) ? kStuckMs : kSlowMs;
+  const bool is_stuck = turn.now_ms >= std::max(room_ms_, gone_ms_) + wait_ms;
   return is_stuck ? Room::kNone : Room::kScarce;
 }
 
@@ -248,7 +264,7 @@ bool Evictor::Evict(const Turn& turn) {
     going_bytes_ += key.bytes;
     EvictKey(key.record_key, turn);
   }
-  deps_.eviction.set_kept_bytes(deps_.stripes.KeptBytes());
+  if (UpdateKeptBytes(deps_)) room_ms_ = turn.now_ms;
   return count > 0;
 }
 

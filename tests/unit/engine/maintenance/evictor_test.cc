@@ -263,6 +263,35 @@ TEST_F(KeysUsedElsewhere, GoOnlyWhenNoOthersAreFound) {
   EXPECT_LT(ms, 500u);
 }
 
+TEST_F(KeysUsedElsewhere, WritesAreRefusedOnlyWhenNoNodeMakesRoom) {
+  Limit(10, By::kTime);
+  std::string key;
+  LocateKey(node_->view().topology(), "shrinks", 0, &key);
+  Record record;
+  for (size_t bytes = 1000; bytes > 0; bytes -= 100) {
+    Version version;
+    version.dot = {9, TimeOfMs(now_ms_)};
+    version.kind = Kind::kString;
+    version.payload = std::string(bytes, 'v');
+    record = Put(record, record.context, version);
+    Receive(1, Replicate{0, key, record, TimeOfMs(now_ms_)});
+    Pass(200);
+    ASSERT_EQ(eviction().room(), Room::kScarce);
+  }
+  Pass(1100);
+  EXPECT_EQ(eviction().room(), Room::kNone);
+}
+
+TEST_F(KeysUsedElsewhere, WritesWaitForSlowReplicas) {
+  Limit(10, By::kTime);
+  for (int ms = 400; ms <= 10'400; ms += 400) {
+    now_ms_ += 395;
+    for (Peer peer : {1, 2}) shared_->cluster().OnHeard(peer, 0, now_ms_);
+    Pass(5);
+    ASSERT_EQ(eviction().room(), ms <= 10'000 ? Room::kScarce : Room::kNone) << ms;
+  }
+}
+
 TEST_F(KeysUsedElsewhere, AreSparedThoughAnotherReplicaIsLate) {
   const uint64_t ms = MsUntilAKeyGoes(1);
   EXPECT_GT(ms, 200u);
