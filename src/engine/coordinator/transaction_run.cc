@@ -24,6 +24,7 @@ namespace {
 
 // It restarts as long as it has time; this bound is never met in practice.
 constexpr uint32_t kRestartsMax = 1000;
+constexpr uint32_t kLongRestartsMax = 3;
 // After so many conflicts it locks all of its keys. After more restarts it backs off.
 constexpr uint32_t kLocksAllAfter = 2;
 constexpr uint32_t kBackoffMsMax = 32;
@@ -593,6 +594,9 @@ void TransactionRun::OnConflict(std::span<const size_t> keys, const Turn& turn) 
 void TransactionRun::OnFailure(const JobResult& result, std::span<const size_t> keys,
                                const Turn& turn) {
   const bool is_unknown = result.outcome == Outcome::kUnknown;
+  // One attempt with so many keys may outlast all timeouts of a request.
+  if (is_unknown && reads_.size() > kOwnKeysMax && restarts_ < kLongRestartsMax)
+    ExtendDeadline(&terms_.deadline_ms, turn);
   if (is_unknown && parts_.router.timeouts().HasTime(terms_, turn))
     return RestartWithMoreTime(turn);
   const auto has_key = [&](const Job& job) { return HasAnyKey(job, keys, turn); };
