@@ -27,12 +27,19 @@ inline constexpr size_t kColumnBlockSize = 32;
 // Calls `visit(offset, value)` in ascending order. It ends at bytes that are malformed.
 template <typename Visit>
 void ForEachInBlock(std::string_view block, const Visit& visit) {
-  ByteReader in(block);
-  for (size_t offset = 0; in.remaining() > 0; ++offset) {
-    offset += in.U8();
-    const std::string_view value = in.Bytes();
-    if (offset >= kPostingBlockSize || !in.ok()) return;
-    visit(offset, value);
+  const char *next = block.data(), *const end = next + block.size();
+  for (size_t offset = 0; end - next >= 2; ++offset) {
+    offset += static_cast<uint8_t>(*next++);
+    uint64_t size = static_cast<uint8_t>(*next++);
+    if (size >= 0x80) {  // A reader for all would keep the position in memory, which is slow.
+      ByteReader in(std::string_view(next - 1, end));
+      size = in.Varint();
+      if (!in.ok()) return;
+      next = end - in.remaining();
+    }
+    if (offset >= kPostingBlockSize || size > static_cast<size_t>(end - next)) return;
+    visit(offset, std::string_view(next, size));
+    next += size;
   }
 }
 

@@ -35,20 +35,20 @@ size_t Candidates::CountWith(const Condition& word, const NumberSet& ignored) {
   return numbers.Count() - (has_retired_ ? selector_.List(kRetiredList, &numbers).Count() : 0);
 }
 
-void Candidates::ForEach(const Condition& filter, Visit visit) {
+void Candidates::ForEach(const Condition& filter, const AcceptsSlot& accepts, Visit visit) {
   shortlist_ = selector_.Select(filter);
   const size_t steps = shortlist_.numbers.Count() * kEntriesPerRow;
   can_decide_ = std::ranges::all_of(
       shortlist_.undecided, [&](const Condition* each) { return rows_.Load(*each, steps); });
-  Walk(visit);
+  Walk(accepts, visit);
 }
 
 void Candidates::ForEachInList(uint16_t list, Visit visit) {
   shortlist_ = {selector_.List(list)};
-  Walk(visit);
+  Walk(nullptr, visit);
 }
 
-void Candidates::Walk(Visit visit) {
+void Candidates::Walk(const AcceptsSlot& accepts, Visit visit) {
   columns_.clear();
   ColumnReader documents(deps_.reader, keys_.Column(kDocumentColumn), shortlist_.numbers,
                          deps_.deadline);
@@ -57,6 +57,7 @@ void Candidates::Walk(Visit visit) {
     deps_.deadline.Spend();
     const std::string_view bytes = documents.CellOf(number);
     if (bytes.empty()) return;  // it is retired
+    if (accepts != nullptr && !accepts(DocumentCell::SlotOf(bytes))) return;
     DocumentCell cell = DocumentCell::Decode(bytes);
     if (cell.key.empty() && deps_.reader.Get(NumberKey(keys_.LongKeys(), number), &long_key)) {
       deps_.deadline.SpendBytes(long_key.size());

@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <span>
@@ -23,6 +24,7 @@ namespace kindred::search {
 class Candidates {
  public:
   using Visit = absl::FunctionRef<void(const DocumentCell&)>;
+  using AcceptsSlot = std::function<bool(uint16_t)>;  // null: all
 
   explicit Candidates(const Selector::Deps& deps)
       : deps_(deps),
@@ -35,7 +37,7 @@ class Candidates {
   size_t CountWith(const Condition& word, const NumberSet& ignored);
 
   // REQUIRES: it is called once
-  void ForEach(const Condition& filter, Visit visit);
+  void ForEach(const Condition& filter, const AcceptsSlot& accepts, Visit visit);
   void ForEachInList(uint16_t list, Visit visit);
 
   // What a candidate has yet to pass (Shortlist), and the part of the filter that has a score.
@@ -49,9 +51,9 @@ class Candidates {
 
  private:
   Condition LoadScored(const Condition& condition);
-  void Walk(Visit visit);
+  void Walk(const AcceptsSlot& accepts, Visit visit);
   IndexRow* PartialRow(bool needs_positions) {
-    return rows_.RowOf(number_, words_, shortlist_.numbers, needs_positions);
+    return rows_.RowOf(number_, words_, needs_positions);
   }
 
   const Selector::Deps deps_;

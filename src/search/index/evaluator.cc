@@ -211,7 +211,7 @@ void Evaluator::ForEachInList(uint16_t list, Visit visit) {
 }
 
 void Evaluator::ForEachNumberedMatch(Visit visit) {
-  candidates_.ForEach(query_.filter, [&](const DocumentCell& cell) {
+  candidates_.ForEach(query_.filter, view_.accepts_slot, [&](const DocumentCell& cell) {
     if (!MoveToIndexed(cell.key, cell.lifetime)) return;
     is_candidate_ = IsVisible(cell.lifetime);
     if (is_candidate_ ? PassesUndecided() : PassesFilter()) visit();

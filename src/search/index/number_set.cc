@@ -47,10 +47,13 @@ std::vector<uint32_t> NumberSet::PostingBlocks() const {
 
 std::vector<uint32_t> NumberSet::ColumnBlocks() const {
   std::vector<uint32_t> ids;
-  ForEach([&](uint64_t number) {
-    if (ids.empty() || ids.back() != number / kColumnBlockSize)
-      ids.push_back(number / kColumnBlockSize);
-  });
+  constexpr uint64_t kMask = (uint64_t{1} << kColumnBlockSize) - 1;
+  for (const auto& [id, bitmap] : bitmaps_) {
+    for (size_t offset = 0; offset < kPostingBlockSize; offset += kColumnBlockSize) {
+      if ((bitmap.words[offset / kWordBits] >> offset % kWordBits & kMask) != 0)
+        ids.push_back((id * kPostingBlockSize + offset) / kColumnBlockSize);
+    }
+  }
   return ids;
 }
 

@@ -59,12 +59,13 @@ bool DocumentCell::Fits(std::string_view key) { return key.size() <= kCellKeyByt
 
 DocumentCell DocumentCell::Decode(std::string_view bytes) {
   ByteReader in(bytes);
-  return {Lifetime::Read(in), in.Varint(), in.Raw(in.remaining())};
+  return {in.U16(), Lifetime::Read(in), in.Varint(), in.Raw(in.remaining())};
 }
 
 std::string DocumentCell::Encode() const {
   std::string bytes;
   ByteWriter out(&bytes);
+  out.U16(slot);
   lifetime.Write(out);
   out.Varint(words);
   if (Fits(key)) out.Raw(key);

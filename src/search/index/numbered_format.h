@@ -14,7 +14,7 @@
 // written without a look-up. Its key has the offset:u8 at its end.
 //
 //   positions     := those of the row | 0x80 0x00 count:varint     if they are many
-//   document cell := lifetime words:varint key                     no key if it is long
+//   document cell := slot:u16 lifetime words:varint key            no key if it is long
 //   field cell    := 1 value | 0                                   0: see the row
 //
 // A retired number (index/numbered_writer.h) has an "r" entry, postings of words, and no cells.
@@ -30,6 +30,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/bytes.h"
 #include "index/index_keys.h"
 #include "schema/index_definition.h"
 #include "schema/index_row.h"
@@ -62,8 +63,10 @@ struct StoredRow {
 struct DocumentCell {
   static bool Fits(std::string_view key);
   static DocumentCell Decode(std::string_view bytes);
+  static uint16_t SlotOf(std::string_view bytes) { return ByteReader(bytes).U16(); }
   std::string Encode() const;
 
+  uint16_t slot = 0;
   Lifetime lifetime;
   uint64_t words = 0;
   std::string_view key;  // decoded as empty unless it Fits

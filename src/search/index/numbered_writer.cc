@@ -90,10 +90,11 @@ void NumberedWriter::UpdateCells(std::string_view key, uint64_t number, Document
   }
   if (!after.exists) return set(kDocumentColumn, "");
   // Each write brings a later time, which the cell can do without.
-  if (!before.exists || after.row.words() != before.row.words() ||
-      after.lifetime.time < before.lifetime.time ||
+  if (!before.exists || after.stored.slot != before.stored.slot ||
+      after.row.words() != before.row.words() || after.lifetime.time < before.lifetime.time ||
       after.lifetime.expires_ms != before.lifetime.expires_ms)
-    set(kDocumentColumn, DocumentCell{after.lifetime, after.row.words(), key}.Encode());
+    set(kDocumentColumn,
+        DocumentCell{after.stored.slot, after.lifetime, after.row.words(), key}.Encode());
 }
 
 uint64_t NumberedWriter::TakeNumber() {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <string>
 #include <tuple>
 
 #include "base/bytes.h"
@@ -57,13 +58,14 @@ bool PartialRows::IsLoaded(const Condition& condition) const {
 
 bool PartialRows::LoadLeaf(const Condition& leaf, size_t steps) {
   NumberSet numbers;
+  std::string_view term;
   const auto keep = [&](const PostingEntry& entry) {
     bytes_ +=
         sizeof(TermBlock) + sizeof(NumberSet::Bitmap) + entry.term.size() + entry.value.size();
     if (bytes_ > kLoadedBytesMax) return false;
     numbers.AddBlock(entry.block_id(), entry.value);
-    blocks_[entry.block_id()].push_back(
-        {entry.field, std::string(entry.term), std::string(entry.value)});
+    if (entry.term != term) term = Copy(entry.term);
+    blocks_[entry.block_id()].push_back({entry.field, term, Copy(entry.value)});
     return true;
   };
   if (!postings_.ReadEntries(leaf, keep, steps)) return false;
@@ -71,32 +73,40 @@ bool PartialRows::LoadLeaf(const Condition& leaf, size_t steps) {
   return true;
 }
 
+std::string_view PartialRows::Copy(std::string_view bytes) {
+  auto* const copy = static_cast<char*>(arena_.allocate(bytes.size(), 1));
+  return {copy, bytes.copy(copy, bytes.size())};
+}
+
 const NumberSet* PartialRows::NumbersOf(const Condition& leaf) const {
   const auto found = numbers_.find(&leaf);
   return found == numbers_.end() ? nullptr : &found->second;
 }
 
-void PartialRows::Open(uint32_t id, const NumberSet::Bitmap& wanted) {
+void PartialRows::Open(uint32_t id) {
   open_id_ = id;
-  occurrences_.resize(kPostingBlockSize);
-  for (std::vector<Occurrence>& each : occurrences_) each.clear();
+  size_t count = 1;
+  first_ = {};
   std::vector<TermBlock>& blocks = blocks_[id];
   const auto name = [](const TermBlock& block) { return std::tie(block.field, block.term); };
   std::ranges::sort(blocks, {}, name);
-  for (size_t i = 0; i < blocks.size(); ++i) {
+  for (size_t i = blocks.size(); i-- > 0;) {
     if (i > 0 && name(blocks[i]) == name(blocks[i - 1])) continue;  // two conditions have it
+    occurrences_.resize(std::max(occurrences_.size(), count + kPostingBlockSize));
     ForEachInBlock(blocks[i].postings, [&](size_t offset, std::string_view positions) {
-      if (wanted.Has(offset)) occurrences_[offset].push_back({&blocks[i], positions});
+      occurrences_[count] = {&blocks[i], positions, first_[offset]};
+      first_[offset] = count++;
     });
   }
 }
 
-IndexRow* PartialRows::RowOf(uint64_t number, uint64_t words, const NumberSet& candidates,
-                             bool needs_positions) {
+IndexRow* PartialRows::RowOf(uint64_t number, uint64_t words, bool needs_positions) {
   const uint32_t id = number / kPostingBlockSize;
-  if (id != open_id_) Open(id, candidates.BitmapOf(id));
+  if (id != open_id_) Open(id);
   row_.Clear(fields_, words);
-  for (const auto& [block, positions] : occurrences_[number % kPostingBlockSize]) {
+  for (size_t i = first_[number % kPostingBlockSize]; i != 0;) {
+    const auto& [block, positions, next] = occurrences_[i];
+    i = next;
     const bool is_counted = positions.starts_with(kOnlyCounted);
     if (is_counted && needs_positions) return nullptr;
     row_.AddTerm(block->field, {block->term, is_counted ? StandInPositions(positions) : positions});

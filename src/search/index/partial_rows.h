@@ -5,10 +5,11 @@
 #ifndef KINDRED_INDEX_PARTIAL_ROWS_H_
 #define KINDRED_INDEX_PARTIAL_ROWS_H_
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <string>
+#include <memory_resource>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -31,31 +32,33 @@ class PartialRows {
   const NumberSet* NumbersOf(const Condition& leaf) const;
 
   // Null: it `needs_positions`, and some are only counted. The row lasts until the next call.
-  // REQUIRES: `candidates` has the number, and is the same for all calls
-  IndexRow* RowOf(uint64_t number, uint64_t words, const NumberSet& candidates,
-                  bool needs_positions);
+  IndexRow* RowOf(uint64_t number, uint64_t words, bool needs_positions);
 
  private:
   struct TermBlock {
     uint16_t field = 0;
-    std::string term, postings;
+    std::string_view term, postings;  // in arena_
   };
   struct Occurrence {
     const TermBlock* block = nullptr;
     std::string_view positions;
+    size_t next = 0;  // of the same document; 0: none
   };
 
   bool LoadLeaf(const Condition& leaf, size_t steps);
-  void Open(uint32_t id, const NumberSet::Bitmap& wanted);
+  std::string_view Copy(std::string_view bytes);
+  void Open(uint32_t id);
 
   const size_t fields_;
   PostingReader& postings_;
+  std::pmr::monotonic_buffer_resource arena_;
   std::map<const Condition*, NumberSet> numbers_;
   absl::flat_hash_map<uint32_t, std::vector<TermBlock>> blocks_;  // by id
   size_t bytes_ = 0;
 
   uint64_t open_id_ = UINT64_MAX;
-  std::vector<std::vector<Occurrence>> occurrences_;  // by offset in that block
+  std::vector<Occurrence> occurrences_;               // in that block, from 1 on
+  std::array<size_t, kPostingBlockSize> first_ = {};  // of those, by offset
   IndexRow row_;
 };
 

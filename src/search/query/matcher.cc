@@ -6,6 +6,7 @@
 #include <map>
 #include <utility>
 
+#include "absl/container/inlined_vector.h"
 #include "base/bytes.h"
 #include "schema/argument_reader.h"
 #include "schema/search_limits.h"
@@ -16,6 +17,14 @@ namespace {
 
 // Nested weights must not reach infinity, which a weight of 0 would turn into NaN.
 constexpr double kScoreMax = 1e100;
+// In a row as short as a partial one, a scan is faster than a binary search.
+constexpr size_t kScannedTermsMax = 8;
+
+using Positions = absl::InlinedVector<uint64_t, 8>;
+
+bool IsOneTerm(const Condition& condition) {
+  return condition.kind == Condition::Kind::kTerms && condition.terms.size() == 1;
+}
 
 std::optional<double> ZeroIf(bool matches) { return matches ? std::optional(0.0) : std::nullopt; }
 
@@ -188,7 +197,12 @@ std::optional<double> Matcher::ScoreAny(const Condition& condition) {
 
 std::span<const IndexRow::Term> Matcher::TermsFor(const Condition& condition, size_t field) {
   const std::span<const IndexRow::Term> terms = row_.TermsOf(field);
-  if (condition.kind == Condition::Kind::kCircle) return terms;
+  if (condition.kind == Condition::Kind::kCircle || terms.empty()) return terms;
+  if (IsOneTerm(condition) && terms.size() <= kScannedTermsMax) {
+    const auto found =
+        std::ranges::find(terms, std::string_view(condition.terms[0]), &IndexRow::Term::text);
+    return {found, found == terms.end() ? found : found + 1};
+  }
   const std::string_view low = condition.terms.front(), high = condition.terms.back();
   const auto first = std::ranges::lower_bound(terms, low, {}, &IndexRow::Term::text);
   return {first, std::find_if_not(first, terms.end(), [&](const IndexRow::Term& term) {
@@ -204,7 +218,7 @@ std::optional<double> Matcher::ScoreTerms(const Condition& condition) {
   double frequency = 0;
   for (const size_t field : condition.fields) {
     for (const IndexRow::Term& term : TermsFor(condition, field)) {
-      if (!AcceptsInTime(condition, term.text, deadline_)) continue;
+      if (!IsOneTerm(condition) && !AcceptsInTime(condition, term.text, deadline_)) continue;
       if (!is_scored) return 0;
       matches = true;
       deadline_.SpendBytes(term.positions.size());
@@ -241,12 +255,12 @@ void Matcher::AddOccurrences(const Condition& condition, Proximity& proximity) {
 }
 
 bool Matcher::HasPhrase(const Condition& phrase, size_t field) {
-  std::vector<uint64_t> ends;  // the positions at which the words so far end
+  Positions ends;  // the positions at which the words so far end
   for (const Condition& word : phrase.children) {
     const std::span<const IndexRow::Term> found = TermsFor(word, field);
     if (found.empty()) return false;
     deadline_.Spend(found[0].positions.size());
-    std::vector<uint64_t> next;
+    Positions next;
     for (ByteReader in(found[0].positions); in.remaining() > 0;) {
       const uint64_t position = in.Varint();
       if (ends.empty() || std::ranges::binary_search(ends, position - 1)) next.push_back(position);

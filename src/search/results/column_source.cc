@@ -9,12 +9,20 @@ namespace kindred::search {
 
 namespace {
 
-Cell ReadCell(const IndexDefinition& index, const ColumnSource& source, Evaluator& match) {
+// The key goes into the memory of the last one.
+void ReadCell(const IndexDefinition& index, const ColumnSource& source, Evaluator& match,
+              Cell& cell) {
   using enum ColumnSource::Kind;
-  if (source.kind == kKey) return Cell::Text(match.key());
-  if (source.kind == kScore) return Cell::Number(match.Score());
-  if (source.kind == kDistance) return Cell::Number(match.DistanceTo(source.number));
-  return source.CellOf(index, match.ValueOf(source.number));
+  if (source.kind == kKey) {
+    if (cell.type != Cell::Type::kText) cell = Cell::Text("");
+    cell.text = match.key();
+  } else if (source.kind == kScore) {
+    cell = Cell::Number(match.Score());
+  } else if (source.kind == kDistance) {
+    cell = Cell::Number(match.DistanceTo(source.number));
+  } else {
+    cell = source.CellOf(index, match.ValueOf(source.number));
+  }
 }
 
 }  // namespace
@@ -53,7 +61,7 @@ std::optional<WordStatistics> ForEachMatchingRow(const IndexDefinition& index, c
   evaluator.ForEachMatch(reads_rows, [&] {
     size_t bytes = 0;
     for (const ColumnSource& source : sources) {
-      row[source.column] = ReadCell(index, source, evaluator);
+      ReadCell(index, source, evaluator, row[source.column]);
       bytes += row[source.column].text.size();
       CheckLimit(bytes, kResultBytesMax, "bytes of results");
     }

@@ -20,6 +20,9 @@ bool IsKeyword(std::string_view typed, std::string_view keyword) {
 }
 
 std::optional<double> ParseNumber(std::string_view text) {
+  uint32_t integer = 0;  // most are, and are parsed much faster
+  const auto parsed = std::from_chars(text.data(), text.data() + text.size(), integer);
+  if (parsed.ec == std::errc() && parsed.ptr == text.data() + text.size()) return integer;
   if (text.starts_with('+') && !text.starts_with("+-")) text.remove_prefix(1);
   double number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
