@@ -11,8 +11,8 @@ KEYS = 400
 BLOB_BYTES = 5000
 
 
-def with_cold_keys(directory, value_bytes=2000):
-    """One event loop, and about a block for two keys."""
+def with_cold_keys(directory, value_bytes=990):
+    """One event loop, and about a block for four keys."""
     disk = FaultyDisk(directory)
     server = disk.server(directory, "--threads", 1).start().wait_ready()
     values = [os.urandom(value_bytes) for _ in range(KEYS)]

@@ -14,8 +14,8 @@ KEYS = 3000
 
 
 def value(number):
-    """Which no compression hides."""
-    return random.Random(number).randbytes(5000 if number % 100 == 1 else 1000)
+    """Which no compression hides. Most are small enough to lie in the tables."""
+    return random.Random(number).randbytes(5000 if number % 100 == 1 else 900)
 
 
 def filled(directory, *options):
