@@ -138,7 +138,7 @@ version:  ## Copy the version from CMakeLists.txt to the chart and the other fil
 manifest:  ## Write conf/kubernetes/kindred.yaml anew from the Helm chart; needs helm
 	packaging/manifest.sh conf/kubernetes/kindred.yaml
 
-bench: deps-build-test-bench  ## Compare speed with Redis, or PEER=path/to/server, and with KVROCKS=path (BENCH="--write docs/performance.md" keeps the table)
+bench: deps-build-test-bench  ## Compare speed with Redis, or PEER=path/to/server, and with KVROCKS=path (BENCH="--write docs/benchmarks/performance.md" keeps the table)
 	$(configure_tests)
 	$(build) --target kindred kindred_load plain_store vector_load
 	PEER="$(PEER)" KVROCKS="$(KVROCKS)" tests/bench/compare.py $(BENCH)

@@ -4,7 +4,7 @@ info:
   version: 0.4.0
   description: >
     String keys over HTTP. Values in JSON are base64. Keys are percent-encoded bytes, in URLs and in
-    JSON. The manual (docs/http.md) has examples and the limits.
+    JSON. The manual (docs/develop/http.md) has examples and the limits.
 servers:
   - url: http://127.0.0.1:6679
 security:

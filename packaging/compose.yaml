@@ -1,4 +1,4 @@
-# A cluster of three nodes on one machine. docs/containers.md says how to create the secrets.
+# A cluster of three nodes on one machine. docs/start/containers.md says how to create the secrets.
 name: kindred
 
 x-node: &node

@@ -13,7 +13,7 @@ version=$(sed -En "s/^project\(kindred VERSION ($number) .*/\1/p" CMakeLists.txt
 each_copy() {
   "$1" conf/helm/kindred/Chart.yaml '^version: |^appVersion: '
   "$1" conf/openapi.yaml '^  version: '
-  for file in conf/kubernetes/kindred.yaml packaging/compose.yaml README.md docs/containers.md; do
+  for file in conf/kubernetes/kindred.yaml packaging/compose.yaml README.md docs/start/containers.md; do
     "$1" "$file" 'kindred:'
   done
 }

@@ -87,7 +87,7 @@ class Structure(unittest.TestCase):
 class Manual(unittest.TestCase):
     def test_no_page_but_the_command_reference_is_too_large(self):
         sizes = {str(page.relative_to(ROOT)): page.stat().st_size for page in PAGES}
-        del sizes["docs/commands.md"]
+        del sizes["docs/reference/commands.md"]
         self.assertEqual({name: size for name, size in sizes.items() if size > PAGE_BYTES_MAX}, {})
 
     def test_a_ratio_agrees_with_its_two_rates(self):
@@ -101,7 +101,7 @@ class Manual(unittest.TestCase):
                 self.assertGreaterEqual(high, ours_low / peer_high)
 
     def test_the_architecture_names_every_folder(self):
-        named = {name for row in table_rows(ROOT / "docs/architecture.md") if "folders" in row
+        named = {name for row in table_rows(ROOT / "docs/internals/architecture.md") if "folders" in row
                  for name in row["folders"].split(", ")}
         self.assertEqual(named, {folder.relative_to(SOURCES).parts[1]
                                  for folder in folders(SOURCES) if folder.parent != SOURCES})

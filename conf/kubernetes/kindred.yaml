@@ -1,4 +1,4 @@
-# A cluster of three nodes. docs/kubernetes.md says how to use it.
+# A cluster of three nodes. docs/operate/kubernetes.md says how to use it.
 # `make manifest` writes this file from the chart in conf/helm/kindred.
 ---
 # Source: kindred/templates/budget.yaml

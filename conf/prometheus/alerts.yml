@@ -9,7 +9,7 @@ groups:
         annotations:
           summary: "Node {{ $labels.instance }} is down."
           action: >-
-            Restart it with its data directory. If its disk is lost, replace it (docs/failures.md,
+            Restart it with its data directory. If its disk is lost, replace it (docs/operate/failures.md,
             Replacing a lost node). Stop no other node until it is back.
 
       - alert: KindredPeerUnreachable
@@ -48,7 +48,7 @@ groups:
           summary: "The upgrade of {{ $labels.job }} is not finalized, so data format 6 is not used."
           action: >-
             When all nodes run the new release and you will not go back, run `kindred finalize`
-            (docs/install.md, Finalizing an upgrade).
+            (docs/start/install.md, Finalizing an upgrade).
 
       - alert: KindredNodeOutdated
         expr: kindred_outdated == 1
@@ -134,7 +134,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Clients of {{ $labels.instance }} were not told whether their writes took effect."
-          action: Run `kindred status`, and see the causes in docs/overload.md, Retries.
+          action: Run `kindred status`, and see the causes in docs/operate/overload.md, Retries.
 
       - alert: KindredDiskFilling
         expr: |
@@ -157,7 +157,7 @@ groups:
           summary: "Tombstones take over 5% of the disk of {{ $labels.instance }}."
           action: >-
             Run `kindred status`. Start the node that they are kept for, replace it, or run
-            `kindred give-up` (docs/failures.md, Giving up a dead node).
+            `kindred give-up` (docs/operate/failures.md, Giving up a dead node).
 
       - alert: KindredWritesThrottled
         expr: rate(kindred_write_throttled_seconds_total[5m]) > 0.1
@@ -182,7 +182,7 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} is full or fails."
           action: >-
-            Read the node's log. Free some space, or replace the disk (docs/disks.md, Disk
+            Read the node's log. Free some space, or replace the disk (docs/operate/disks.md, Disk
             errors).
 
       - alert: KindredBackupTooOld
@@ -193,7 +193,7 @@ groups:
           summary: "The last complete backup of {{ $labels.job }} is more than 26 hours old."
           action: >-
             Read the log of the backup job, such as `journalctl -u kindred-backup`, and run it
-            again (docs/backup.md, Scheduled backups).
+            again (docs/operate/backup.md, Scheduled backups).
 
       - alert: KindredCertificateExpires
         expr: kindred_tls_certificate_expiry_timestamp_seconds - time() < 7 * 86400
@@ -202,5 +202,5 @@ groups:
         annotations:
           summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires within a week."
           action: >-
-            Renew it, and check in the node's log that it was reloaded (docs/security.md, Rotating
+            Renew it, and check in the node's log that it was reloaded (docs/operate/security.md, Rotating
             certificates).

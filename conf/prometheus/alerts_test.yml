@@ -22,7 +22,7 @@ tests:
               summary: "Node a is down."
               action: >-
                 Restart it with its data directory. If its disk is lost, replace it
-                (docs/failures.md, Replacing a lost node). Stop no other node until it is back.
+                (docs/operate/failures.md, Replacing a lost node). Stop no other node until it is back.
 
   - name: a peer that restarts is not unreachable
     interval: 1m
@@ -94,7 +94,7 @@ tests:
               summary: "The upgrade of kindred is not finalized, so data format 6 is not used."
               action: >-
                 When all nodes run the new release and you will not go back, run `kindred finalize`
-                (docs/install.md, Finalizing an upgrade).
+                (docs/start/install.md, Finalizing an upgrade).
 
   - name: an outdated node that is not refilled
     interval: 1m
@@ -288,7 +288,7 @@ tests:
           - exp_labels: {job: kindred, instance: a, severity: warning}
             exp_annotations:
               summary: "Clients of a were not told whether their writes took effect."
-              action: Run `kindred status`, and see the causes in docs/overload.md, Retries.
+              action: Run `kindred status`, and see the causes in docs/operate/overload.md, Retries.
       - {alertname: KindredUnknownOutcomes, eval_time: 15m, exp_alerts: []}
 
   - name: a disk is nearly full or fills quickly; one at 30% stays there
@@ -345,7 +345,7 @@ tests:
               summary: "Tombstones take over 5% of the disk of a."
               action: >-
                 Run `kindred status`. Start the node that they are kept for, replace it, or run
-                `kindred give-up` (docs/failures.md, Giving up a dead node).
+                `kindred give-up` (docs/operate/failures.md, Giving up a dead node).
 
   - name: writers are throttled half of the time; a second a minute does not count
     interval: 1m
@@ -401,7 +401,7 @@ tests:
             exp_annotations:
               summary: "The disk of a is full or fails."
               action: >-
-                Read the node's log. Free some space, or replace the disk (docs/disks.md, Disk
+                Read the node's log. Free some space, or replace the disk (docs/operate/disks.md, Disk
                 errors).
 
   - name: the latest backup that any node knows counts
@@ -423,7 +423,7 @@ tests:
               summary: "The last complete backup of kindred is more than 26 hours old."
               action: >-
                 Read the log of the backup job, such as `journalctl -u kindred-backup`, and run it
-                again (docs/backup.md, Scheduled backups).
+                again (docs/operate/backup.md, Scheduled backups).
 
   - name: a certificate that is not renewed in its last week
     interval: 5m
@@ -441,5 +441,5 @@ tests:
             exp_annotations:
               summary: "The server certificate of a expires within a week."
               action: >-
-                Renew it, and check in the node's log that it was reloaded (docs/security.md,
+                Renew it, and check in the node's log that it was reloaded (docs/operate/security.md,
                 Rotating certificates).

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""`make bench`: Kindred beside Redis, on this machine, in turn. docs/benchmarking.md says more.
+"""`make bench`: Kindred beside Redis, on this machine, in turn. docs/benchmarks/benchmarking.md says more.
 PEER in the environment names another Redis or Valkey server than `redis-server`. KVROCKS names a
 Kvrocks server, and adds the rows that compare with it.
 

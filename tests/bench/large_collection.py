@@ -3,7 +3,7 @@
 
 On three nodes it grows, is scanned and copied, and is scanned again after all nodes were killed.
 Then a fourth node takes the place of one of them, and is scanned while it is the only one that runs. The exit
-status is 1 if an element is lost or a node needs more memory than docs/configuration.md states.
+status is 1 if an element is lost or a node needs more memory than docs/reference/configuration.md states.
 All is on the loopback address, and is gone when the script ends.
 """
 

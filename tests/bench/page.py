@@ -1,4 +1,4 @@
-"""What `--write` puts into docs/performance.md: narrow tables and a chart. The full report, with
+"""What `--write` puts into docs/benchmarks/performance.md: narrow tables and a chart. The full report, with
 all columns and command lines, goes to the terminal (report.py)."""
 
 import dataclasses

@@ -18,7 +18,7 @@ from load import Data, Figures, LoadError, Work  # noqa: E402
 from rows import Row  # noqa: E402
 from servers import SERVERS, kindred  # noqa: E402
 
-MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs" / "performance.md"
+MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/benchmarks/performance.md"
 DATA = Data(1000)
 GET = Work("get", 1, DATA)
 PUT = Work("set", 1, DATA, "kindred_load")

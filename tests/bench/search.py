@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures search, and prints the tables of docs/search-speed.md. KVROCKS in the
+"""Measures search, and prints the tables of docs/benchmarks/search.md. KVROCKS in the
 environment names a Kvrocks server to compare with. All is on the loopback address, and is gone when
 the script ends."""
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """How fast data moves in bulk: imports, backups and the refill of a node, beside a Redis or Valkey
-(PEER in the environment), and what clients notice of it. It prints tables for docs/transfers.md.
+(PEER in the environment), and what clients notice of it. It prints tables for docs/benchmarks/transfers.md.
 
 The keys have incompressible values. All is on the loopback address, and is gone when the script
 ends.

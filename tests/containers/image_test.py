@@ -113,7 +113,7 @@ def test_the_compose_cluster_survives_a_kill_a_lost_volume_and_a_stop(directory)
     root = pathlib.Path(directory)
     (root / "packaging").mkdir()
     file = shutil.copy(ROOT / "packaging/compose.yaml", root / "packaging")
-    make_secrets = re.search(r"^mkdir .* secrets\n[^`]*", (ROOT / "docs/containers.md").read_text(), re.MULTILINE)[0]
+    make_secrets = re.search(r"^mkdir .* secrets\n[^`]*", (ROOT / "docs/start/containers.md").read_text(), re.MULTILINE)[0]
     output("bash", "-ec", make_secrets, cwd=root)
     password = tomllib.loads((root / "secrets/kindred.toml").read_text())["requirepass"]
     nodes = [Node(f"kindred-kindred-{number}-1", port=7000 + number, password=password) for number in (1, 2, 3)]

@@ -1,4 +1,4 @@
-// Prints the table of costs in docs/capacity.md.
+// Prints the table of costs in docs/operate/capacity.md.
 #include <cstdio>
 #include <vector>
 

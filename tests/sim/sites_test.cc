@@ -1,4 +1,5 @@
-// Several sites at a server's default settings, in virtual time: what docs/sites.md promises.
+// Several sites at a server's default settings, in virtual time: what docs/operate/sites.md
+// promises.
 #include <gtest/gtest.h>
 
 #include <cstdlib>

@@ -1,4 +1,4 @@
-# docs/kubernetes.md explains these values.
+# docs/operate/kubernetes.md explains these values.
 
 # The number of pods. A cluster needs three to survive the loss of one. Run `kindred leave` for a
 # node before you lower it.

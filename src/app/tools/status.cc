@@ -428,7 +428,7 @@ void PrintObject(const Json& json) {
   fmt::print("{}\n", json.dump(2, ' ', false, Json::error_handler_t::replace));
 }
 
-// The fields are documented in docs/monitoring.md.
+// The fields are documented in docs/operate/monitoring.md.
 void PrintJson(const ClusterStatus& status) {
   const auto or_null = [](const std::string& text) { return text.empty() ? Json() : Json(text); };
   Json nodes = Json::array();

@@ -1,5 +1,5 @@
 // Which way a command on keys takes, if this node's own copy cannot answer it at once
-// (routing/own_copy.h). docs/architecture.md has the table. Pure functions.
+// (routing/own_copy.h). docs/internals/architecture.md has the table. Pure functions.
 #ifndef KINDRED_COORDINATOR_PATH_H_
 #define KINDRED_COORDINATOR_PATH_H_
 

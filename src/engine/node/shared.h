@@ -2,8 +2,8 @@
 // first Node. The layers below node/ do not know it: each object there is handed the members that
 // it uses.
 //
-// Any thread. Each part has its own lock; which may be taken under which: docs/architecture.md,
-// "Threads".
+// Any thread. Each part has its own lock; which may be taken under which:
+// docs/internals/architecture.md, "Threads".
 #ifndef KINDRED_NODE_SHARED_H_
 #define KINDRED_NODE_SHARED_H_
 

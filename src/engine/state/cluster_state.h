@@ -1,7 +1,7 @@
 // The topology, the members' liveness, and this node's own membership. Loops read them through the
 // view, an immutable snapshot that is replaced on every change.
 //
-// Any thread; one lock. For the lock order see docs/architecture.md, "Threads".
+// Any thread; one lock. For the lock order see docs/internals/architecture.md, "Threads".
 #ifndef KINDRED_STATE_CLUSTER_STATE_H_
 #define KINDRED_STATE_CLUSTER_STATE_H_
 

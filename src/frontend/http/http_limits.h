@@ -1,7 +1,8 @@
 #ifndef KINDRED_HTTP_HTTP_LIMITS_H_
 #define KINDRED_HTTP_HTTP_LIMITS_H_
 
-// The limits of the HTTP port, each with what happens at it. docs/http.md lists them for users.
+// The limits of the HTTP port, each with what happens at it. docs/develop/http.md lists them for
+// users.
 
 #include <cstddef>
 #include <cstdint>

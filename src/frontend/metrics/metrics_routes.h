@@ -1,7 +1,7 @@
 #ifndef KINDRED_METRICS_METRICS_ROUTES_H_
 #define KINDRED_METRICS_METRICS_ROUTES_H_
 
-// /metrics and the health checks of the HTTP port (docs/monitoring.md).
+// /metrics and the health checks of the HTTP port (docs/operate/monitoring.md).
 
 #include "http/http_route.h"
 #include "metrics/metric_facts.h"

@@ -1,4 +1,4 @@
-// The order of one connection's commands (docs/pipelines.md). A command comes after
+// The order of one connection's commands (docs/develop/pipelines.md). A command comes after
 //
 //   1. earlier commands on one of its slots;
 //   2. earlier writes that hand nothing over, if it does; all earlier writes, if it publishes. A

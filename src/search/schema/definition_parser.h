@@ -1,4 +1,4 @@
-// Reads the arguments of FT.CREATE, which docs/search.md describes. A pure function.
+// Reads the arguments of FT.CREATE, which docs/develop/search.md describes. A pure function.
 #ifndef KINDRED_SCHEMA_DEFINITION_PARSER_H_
 #define KINDRED_SCHEMA_DEFINITION_PARSER_H_
 

@@ -1,4 +1,4 @@
-// The bounds of definitions, documents and queries. docs/limits.md states them.
+// The bounds of definitions, documents and queries. docs/reference/limits.md states them.
 #ifndef KINDRED_SCHEMA_SEARCH_LIMITS_H_
 #define KINDRED_SCHEMA_SEARCH_LIMITS_H_
 

@@ -6,7 +6,8 @@
 // *Roomy* ones hold about eight memtables and a tenth of the data, and cost the least compaction.
 // Beside gigabytes of data that is little, and beside megabytes it does not matter. In between it
 // would be as much as the data, so there they are *tight*, and their files small: a compaction
-// needs room for all that it reads once more. docs/capacity.md has what that brings and costs.
+// needs room for all that it reads once more. docs/operate/capacity.md has what that brings and
+// costs.
 //
 // Where nearly all data is in blob files, a flush makes a table of a few hundred kilobytes. A first
 // level of the usual size would be rewritten for every four of those, so it is small then, too.

@@ -1,4 +1,4 @@
-"""What operators do to a cluster, and the ways out that docs/runbook.md names."""
+"""What operators do to a cluster, and the ways out that docs/operate/runbook.md names."""
 
 import os
 import random

@@ -1,4 +1,4 @@
-"""The pages for users, README.md, CONTRIBUTING.md and docs/*.md, as what a test can hold them to:
+"""The pages for users, README.md, CONTRIBUTING.md and docs/, as what a test can hold them to:
 examples, headings and links.
 
 An example is a line that begins with `$ ` in a block of code, the lines that continue it with `> `,
@@ -6,6 +6,7 @@ and below them what it prints. There a line `...` stands for any number of lines
 """
 
 import dataclasses
+import glob
 import os
 import re
 
@@ -14,7 +15,7 @@ ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "../../.."))
 
 @dataclasses.dataclass
 class Example:
-    place: str  # "docs/cluster.md:17"
+    place: str  # "docs/operate/cluster.md:17"
     command: str
     printed: list  # lines
 
@@ -28,9 +29,8 @@ class Section:
 
 def names():
     """Of all pages, from the root."""
-    docs = sorted(os.listdir(os.path.join(ROOT, "docs")))
-    return ["README.md", "CONTRIBUTING.md",
-            *(f"docs/{name}" for name in docs if name.endswith(".md"))]
+    docs = glob.glob("docs/**/*.md", root_dir=ROOT, recursive=True)
+    return ["README.md", "CONTRIBUTING.md", *sorted(docs)]
 
 
 def read(name):

@@ -10,7 +10,7 @@ def test_the_reference_matches_command_list(directory):
     with Server(f"{directory}/node", free_port()).start().wait_ready().client() as client:
         names = {name.decode() for name in client("command", "list")}
     containers = {name.split("|")[0] for name in names if "|" in name}
-    tables, refused = pages.read("docs/commands.md").split("\n## Refused\n")
+    tables, refused = pages.read("docs/reference/commands.md").split("\n## Refused\n")
     documented = set()
     for syntax in re.findall(r"^\| `([^`]+)`", tables, re.M) + re.findall(r"`([^`]+)`", refused):
         words = syntax.lower().split()

@@ -95,5 +95,5 @@ def test_of(name):
 
 if __name__ == "__main__":
     OWN_NETWORK = enter_own_network()
-    run({f"test_{os.path.basename(name)[:-3].lower()}": test_of(name)
+    run({"test_" + name.removeprefix("docs/")[:-3].replace("/", "_").lower(): test_of(name)
          for name in pages.names() if pages.sections(name)})

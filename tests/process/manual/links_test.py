@@ -7,7 +7,18 @@ import re
 import pages
 from kindred import run
 
-SOURCES = ("src/**/*", "tests/**/*", "redis-compat-tests/*", "Makefile", "CMakeLists.txt")
+SOURCES = ("src/**/*", "tests/**/*", "redis-compat-tests/*", "conf/**/*", "packaging/*",
+           "Makefile", "CMakeLists.txt")
+# The pages in docs/, with their sections, that released alerts, manifests and API descriptions name.
+RELEASED = {
+    "backup.md": ["Scheduled backups"],
+    "containers.md": [],
+    "disks.md": ["Disk errors"],
+    "failures.md": ["Replacing a lost node", "Giving up a dead node", "Disk errors"],
+    "http.md": [],
+    "kubernetes.md": [],
+    "overload.md": ["Retries"],
+}
 
 
 def files(*patterns):
@@ -31,9 +42,35 @@ def test_links_between_pages_lead_somewhere(_):
     assert not broken, broken
 
 
-def test_the_first_page_leads_to_all_others(_):
-    links = pages.links("README.md")
-    assert not [name for name in pages.names() if name != "README.md" and name not in links], links
+def linked_from(name):
+    return {os.path.normpath(os.path.join(os.path.dirname(name), link.partition("#")[0]))
+            for link in pages.links(name)}
+
+
+def test_the_indexes_lead_to_all_pages(_):
+    listed = {"README.md", *(f"docs/{name}" for name in RELEASED)}
+    for index in ("README.md", "docs/README.md", "docs/internals/architecture.md"):
+        assert index in listed
+        listed |= linked_from(index)
+    assert set(pages.names()) <= listed, set(pages.names()) - listed
+
+
+def test_paths_that_releases_name_lead_to_the_moved_pages(_):
+    assert files("docs/*.md") == sorted(f"docs/{name}" for name in ("README.md", *RELEASED))
+    for name, sections in RELEASED.items():
+        page, *links = pages.links(f"docs/{name}")
+        assert page.endswith(f"/{name}"), name
+        assert pages.headings(f"docs/{name}")[1:] == sections, name
+        assert [link.partition("#")[2] for link in links] == [
+            section.lower().replace(" ", "-") for section in sections], name
+
+
+def test_alerts_name_sections_that_exist(_):
+    text = " ".join(pages.read("conf/prometheus/alerts.yml").split())
+    named = re.findall(r"(docs/[\w/-]+\.md), ([\w ]+)", text)
+    assert len(named) == text.count("docs/") > 0, named
+    for page, section in named:
+        assert section in pages.headings(page), (page, section)
 
 
 def test_sources_name_sections_that_there_are(_):
@@ -41,10 +78,10 @@ def test_sources_name_sections_that_there_are(_):
     named = 0
     broken = []
     for name in files(*SOURCES):
-        if not name.endswith((".h", ".cc", ".py", ".txt", "Makefile")):
+        if not name.endswith((".h", ".cc", ".py", ".txt", ".sh", ".yaml", "Makefile")):
             continue
         text = re.sub(r"\s+(//|#)?\s*", " ", pages.read(name))
-        for page, section in re.findall(r'\b(docs/[\w/]+\.md)(?:, "([^"]+)")?', text):
+        for page, section in re.findall(r'\b(docs/[\w/-]+\.md)(?:, "([^"]+)")?', text):
             named += 1
             if not files(page) or section and section not in (
                     pages.headings(page) + pages.paragraph_titles(page)):
@@ -53,7 +90,7 @@ def test_sources_name_sections_that_there_are(_):
 
 
 def test_headline_figures_are_those_of_the_benchmark(_):
-    measured = pages.read("docs/performance.md") + pages.read("docs/pipelines.md")
+    measured = "".join(map(pages.read, files("docs/benchmarks/*.md")))
     figures = re.findall(r"\b\d+,\d{3}\b", pages.read("README.md"))
     assert len(figures) >= 4, figures
     assert not [figure for figure in figures if f"| {figure} |" not in measured], figures

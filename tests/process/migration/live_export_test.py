@@ -351,7 +351,7 @@ def test_passwords_and_tls(directory):
     node = start_node(directory, "--tls-port", port + TLS, *authority.options("node"))
     fill(node)
     run_all(redis, ("acl", "setuser", "mover", "on", ">s3cret", "~*", "+@all", "-config"))
-    manual = (pathlib.Path(__file__).parents[3] / "docs/export.md").read_text()
+    manual = (pathlib.Path(__file__).parents[3] / "docs/start/export.md").read_text()
     rules = re.search("ACL rules are enough: `(.*?)`", manual)[1].split()
     run_all(node, ("acl", "setuser", "reader", "on", "nopass", *rules))
     flags = authority.flags()

@@ -107,7 +107,7 @@ def test_tls_and_a_session_token_with_the_policy_of_the_manual(directory):
     fails("AWS_CA_BUNDLE", *backup)
     os.environ["AWS_CA_BUNDLE"] = minio.certificate
     fails("create the bucket", "backup", address(node), "s3://missing/kindred")
-    manual = pathlib.Path(ROOT, "docs/s3.md").read_text(encoding="utf-8")
+    manual = pathlib.Path(ROOT, "docs/operate/s3.md").read_text(encoding="utf-8")
     credentials = minio.temporary_credentials(re.search("```json(.*?)```", manual, re.DOTALL)[1])
     os.environ.update(credentials)
     succeeds(*backup)

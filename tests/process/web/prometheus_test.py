@@ -71,7 +71,7 @@ def test_each_alert_passes_its_rule_test_and_says_what_to_do(_):
     alerts = re.findall(r"- alert: (\w+)", rules)
     assert alerts == re.findall(r"- alertname: (\w+)", (CONF / "alerts_test.yml").read_text())
     assert rules.count(" action: ") == len(alerts)
-    assert alerts == re.findall(r"^\| `(Kindred\w+)`", (ROOT / "docs/monitoring.md").read_text(),
+    assert alerts == re.findall(r"^\| `(Kindred\w+)`", (ROOT / "docs/operate/monitoring.md").read_text(),
                                 re.MULTILINE)
 
 

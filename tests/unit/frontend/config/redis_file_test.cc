@@ -282,7 +282,7 @@ std::string TableForTheManual() {
 // KINDRED_WRITE=1 unit_config writes it anew.
 TEST(IdleOptions, TheManualHasThemAll) {
   const auto path =
-      std::filesystem::path(__FILE__).parent_path() / "../../../../docs/configuration.md";
+      std::filesystem::path(__FILE__).parent_path() / "../../../../docs/reference/configuration.md";
   std::ostringstream bytes;
   bytes << std::ifstream(path).rdbuf();
   std::string manual = bytes.str();

@@ -53,8 +53,8 @@ constexpr CommandDifference kDifferences[] = {
     {"asking", kNothingToSwitch, true},
     {"bgrewriteaof", kNothingLeft, true},
     {"bgsave",
-     "Writes an [RDB file](backup.md#rdb-files-for-redis) if `dbfilename` is set, and else does "
-     "nothing.",
+     "Writes an [RDB file](../operate/backup.md#rdb-files-for-redis) if `dbfilename` is set, and "
+     "else does nothing.",
      true},
     {"client|kill", kOfThisNode},
     {"client|list",
@@ -96,8 +96,8 @@ constexpr CommandDifference kDifferences[] = {
     {"swapdb", "All nodes have to be up, and no data may be moving."},
     {"role", "Always a master without replicas."},
     {"save",
-     "Writes an [RDB file](backup.md#rdb-files-for-redis) if `dbfilename` is set. Otherwise it "
-     "syncs what was written until now, whatever `appendfsync` says.",
+     "Writes an [RDB file](../operate/backup.md#rdb-files-for-redis) if `dbfilename` is set. "
+     "Otherwise it syncs what was written until now, whatever `appendfsync` says.",
      true},
     {"scan", "Reads a majority of each range, so it costs more."},
     {"set", "`IFEQ` is Valkey's: it writes if the value equals the given one."},

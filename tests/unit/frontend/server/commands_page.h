@@ -1,9 +1,9 @@
 #ifndef KINDRED_TESTS_UNIT_SERVER_COMMANDS_PAGE_H_
 #define KINDRED_TESTS_UNIT_SERVER_COMMANDS_PAGE_H_
 
-// docs/commands.md: every command for people, as COMMAND DOCS has them for programs. It is made
-// from the rows by a test (tests/unit/frontend/server/commands_page_test.cc), which also sees that
-// it is up to date. Differences from Redis are added here.
+// docs/reference/commands.md: every command for people, as COMMAND DOCS has them for programs. It
+// is made from the rows by a test (tests/unit/frontend/server/commands_page_test.cc), which also
+// sees that it is up to date. Differences from Redis are added here.
 //
 // Pure functions, any thread.
 

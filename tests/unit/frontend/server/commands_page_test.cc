@@ -112,7 +112,8 @@ TEST(CommandsPage, WhatItCallsRefusedIsRefused) {
 
 // KINDRED_WRITE=1 unit_server writes it anew.
 TEST(CommandsPage, TheOneInDocsHoldsEveryCommand) {
-  const auto path = std::filesystem::path(__FILE__).parent_path() / "../../../../docs/commands.md";
+  const auto path =
+      std::filesystem::path(__FILE__).parent_path() / "../../../../docs/reference/commands.md";
   const std::string page = CommandsPage(AllCommands());
   if (std::getenv("KINDRED_WRITE") != nullptr) std::ofstream(path) << page;
   std::ostringstream bytes;
