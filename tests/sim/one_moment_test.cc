@@ -17,6 +17,8 @@
 namespace kindred {
 namespace {
 
+constexpr char kCallsItsArguments[] = "return redis.call(unpack(ARGV))";
+
 class MomentStory {
  public:
   using Multi = std::vector<StoreCommand>;
@@ -88,6 +90,12 @@ class MomentStory {
   }
   Multi Flush() { return OneOf({{{0, {"flushall"}}}, {{0, {"flushdb"}}}}); }
   Multi Swap() { return OneOf({{{0, {"swapdb", "0", "1"}}}, {{0, {"swapdb", "1", "0"}}}}); }
+  Multi ScriptedFlushOrSwap() {
+    StoreCommand script = OneOf({Flush(), Swap()}).front();
+    const std::string lists = Below(2) == 0 ? "redis.call('keys', '*') " : "";
+    script.words.insert(script.words.begin(), {"eval", lists + kCallsItsArguments, "0"});
+    return OneOf({{script}, {script, {0, {"incr", TwoKeys().first}}}});
+  }
 
   // What has gone wrong; empty: nothing.
   std::string RunFor(double seconds) {
@@ -200,6 +208,47 @@ std::string SwapsAndFlushes(uint64_t seed, const Rules& rules) {
   story.AddClient(story.Below(3), &MomentStory::Swap, 100'000);
   story.AddClient(story.Below(3), &MomentStory::Flush, 800'000);
   return story.RunFor(1.5);
+}
+
+std::string ScriptsFlushAndSwap(uint64_t seed, const Rules& rules) {
+  const size_t nodes = seed % 4 == 3 ? 1 : seed % 2 == 0 ? 3 : 5;
+  MomentStory story(seed, Operator::Servers(nodes, rules));
+  story.DelayLinks();
+  AddMixedClients(story, nodes);
+  for (int i = 0; i < 3; ++i)
+    story.AddClient(story.Below(nodes), &MomentStory::ScriptedFlushOrSwap, 60'000);
+  story.AddClient(story.Below(nodes), &MomentStory::Flush, 800'000);
+  return story.RunFor(1.5);
+}
+
+std::string ScriptsFlushWhileOneIsDown(uint64_t seed, const Rules& rules) {
+  MomentStory story(seed, Operator::Servers(3, rules));
+  story.DelayLinks();
+  story.world.CrashNode(2);
+  story.op.Wait(1);
+  AddMixedClients(story, 2);
+  for (const size_t node : {0, 1}) story.AddClient(node, &MomentStory::ScriptedFlushOrSwap, 60'000);
+  return story.RunFor(1);
+}
+
+// Node 0 has the global lock, and has read its own part of the only listing.
+bool BeginScriptedFlush(MomentStory& story) {
+  story.Send(0, {{0, {"set", "a", "1"}}});
+  story.op.Wait(0.05);
+  story.Send(0, {{0, {"eval", kCallsItsArguments, "0", "flushdb"}}});
+  return story.RunUntilSent<ScanTell>([](const ScanTell&) { return true; });
+}
+
+std::string ScriptStallsWithTheLock(uint64_t seed, const Rules& rules) {
+  MomentStory story(seed, Operator::Servers(3, rules));
+  if (!BeginScriptedFlush(story)) return "nothing is listed";
+  story.world.PauseNode(0, 2'500'000);
+  const size_t mset = story.Send(1, {{0, {"mset", "a", "2", "b", "2"}}});
+  story.op.Wait(2.4);
+  if (story.calls[mset].reply.empty()) return "the lock has not lapsed";
+  story.op.Wait(3);
+  story.Send(1, {{0, {"mget", "a", "b"}}});
+  return story.RunFor(0);
 }
 
 // The flush does not reach node 2, which goes on writing. Node 1 gets the watermark late.
@@ -429,10 +478,34 @@ TEST(OneMoment, AFlushOfOneOfTwoDatabases) { ExpectOneMoment(FlushBetweenShares<
 TEST(OneMoment, AFlushBehindANewTree) { ExpectOneMoment(FlushBehindANewTree); }
 TEST(OneMoment, AMovedKeyOutlivesAFlushOfItsSource) { ExpectOneMoment(FlushOfTheSourceOfAMove); }
 TEST(OneMoment, Swaps) { ExpectOneMoment(SwapsAndFlushes); }
+TEST(OneMoment, FlushesAndSwapsInScripts) { ExpectOneMoment(ScriptsFlushAndSwap); }
+TEST(OneMoment, ScriptsFlushWhileANodeIsDown) { ExpectOneMoment(ScriptsFlushWhileOneIsDown); }
+TEST(OneMoment, AScriptWhoseLockHasLapsedListsAgain) { ExpectOneMoment(ScriptStallsWithTheLock); }
 TEST(OneMoment, CommandsOnSeveralKeysWhileANodeJoins) { ExpectOneMoment(NodeJoins); }
 TEST(OneMoment, AWideCommandWhileANodeJoins) { ExpectOneMoment(DeletesWhileANodeJoins); }
 TEST(OneMoment, NoClientSeesAWriteWithoutTheTransactionBeforeIt) {
   ExpectOneMoment(LaterWriteOvertakes);
+}
+
+TEST(OneMoment, TheLockOfADeadNodeLapses) {
+  MomentStory story(1, Operator::Servers(3, {}));
+  ASSERT_TRUE(BeginScriptedFlush(story));
+  story.world.CrashNode(0);
+  const size_t incr = story.Send(1, {{0, {"incr", "a"}}});
+  story.op.Wait(0.5);
+  EXPECT_EQ(story.calls[incr].reply, "");
+  story.op.Wait(1.5);
+  EXPECT_EQ(story.calls[incr].reply, ":2\r\n");
+}
+
+TEST(OneMoment, ASeriesOfScriptsStarvesNoClient) {
+  MomentStory story(1, Operator::Servers(3, {}));
+  for (int i = 0; i < 3; ++i) story.AddClient(0, &MomentStory::ScriptedFlushOrSwap, 1);
+  story.op.Wait(0.1);
+  const size_t incr = story.Send(1, {{0, {"incr", "a"}}});
+  story.op.Wait(1);
+  EXPECT_NE(story.calls[incr].reply, "");
+  EXPECT_EQ(story.RunFor(0), "");
 }
 
 TEST(OneMoment, TheCheckFindsHalfATransactionAndASecondFlush) {
@@ -467,6 +540,14 @@ TEST(OneMomentSabotage, OfCommandsOnSeveralKeys) {
 TEST(OneMomentSabotage, OfSwaps) {
   EXPECT_TRUE(IsCaughtWithin(30, &Rules::hold_clients, SwapsAndFlushes));
   EXPECT_TRUE(IsCaughtWithin(30, &Rules::drain_for_swap, SwapsAndFlushes));
+}
+
+TEST(OneMomentSabotage, OfScripts) {
+  EXPECT_TRUE(IsCaughtWithin(30, &Rules::lock_to_flush, ScriptsFlushAndSwap));
+  EXPECT_TRUE(IsCaughtWithin(30, &Rules::drain_for_lock, ScriptsFlushAndSwap));
+  EXPECT_TRUE(IsCaughtWithin(30, &Rules::lock_in_order, ScriptsFlushAndSwap));
+  EXPECT_TRUE(IsCaughtWithin(30, &Rules::list_anew, ScriptsFlushAndSwap));
+  EXPECT_TRUE(IsCaughtWithin(20, &Rules::check_lock, ScriptStallsWithTheLock));
 }
 
 TEST(OneMomentSabotage, OfReadsBehindATransaction) {

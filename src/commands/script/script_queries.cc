@@ -30,4 +30,15 @@ void KeyListing::AddKey(uint64_t cursor, std::string name) {
   keys_.emplace(cursor, std::move(name));
 }
 
+size_t ScriptQueries::ListedKeys() const {
+  size_t keys = 0;
+  for (const auto& [filter, listing] : listings) keys += listing.keys().size();
+  return keys;
+}
+
+void ScriptQueries::ForgetKeys() {
+  listings.clear();
+  std::erase_if(replies, [](const auto& each) { return each.first.args.front() == "dbsize"; });
+}
+
 }  // namespace kindred

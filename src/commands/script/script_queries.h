@@ -77,11 +77,17 @@ struct ScriptQueries {
     auto operator<=>(const Command&) const = default;
   };
 
+  size_t ListedKeys() const;
+  // Forgets the listings and the numbers of keys.
+  void ForgetKeys();
   size_t size() const {
     return listings.size() + replies.size() + open_ranges.size() + open_commands.size();
   }
 
   bool cluster_face = false;  // the client is at the cluster port
+  // A flush or a swap needs listings that stay complete, and so the global lock.
+  bool lacks_lock = false;
+  bool wants_lock = false;
   std::map<KeyFilter, KeyListing> listings;
   std::map<Command, std::string> replies;  // RESP
   std::set<Range> open_ranges;

@@ -264,6 +264,8 @@ Job::Then Coordinator::ReplyToClient(uint64_t id) {
     if (clients_.erase(id) != 0) {
       turn.out->replies.push_back(
           {id, result.after, std::move(result.reply), result.lookups, result.failure});
+    } else {
+      abandoned_.erase(id);
     }
   };
 }
@@ -363,6 +365,8 @@ void Coordinator::OnTick(const Turn& turn) {
   }
 }
 
-void Coordinator::Abandon(uint64_t id) { clients_.erase(id); }
+void Coordinator::Abandon(uint64_t id) {
+  if (clients_.erase(id) != 0) abandoned_.insert(id);
+}
 
 }  // namespace kindred

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
 #include "coordinator/coordinator_parts.h"
 #include "coordinator/group_queue.h"
 #include "coordinator/path.h"
@@ -32,8 +33,10 @@ class Coordinator {
   Submitted SubmitCompound(const Request& request, const Turn& turn);
   // See Node::MayJoinSegment.
   bool MayJoinSegment(const Request& request, const Turn& turn);
+  // Also those whose clients have gone, as they may still write.
   size_t client_requests() const {
-    return clients_.size() + parts_.frames.client_requests() + parts_.read_frames.client_requests();
+    return clients_.size() + abandoned_.size() + parts_.frames.client_requests() +
+           parts_.read_frames.client_requests();
   }
   void Abandon(uint64_t id);
 
@@ -70,6 +73,7 @@ class Coordinator {
   std::deque<Job> for_room_;
   // Requests whose replies are waited for. A blocking one has a token, which other loops can watch.
   absl::flat_hash_map<uint64_t, std::shared_ptr<bool>> clients_;
+  absl::flat_hash_set<uint64_t> abandoned_;         // requests that still run
   absl::flat_hash_map<Peer, uint64_t> leaving_ms_;  // when a member was last seen to be leaving
 };
 

@@ -36,6 +36,7 @@
 namespace kindred {
 
 class ContendedKeys;
+class GlobalLock;
 class GroupQueue;
 
 struct CoordinatorParts {
@@ -71,6 +72,7 @@ struct CoordinatorParts {
   ReadFrames& read_frames;
   Concluder& concluder;
   Keyspace& keyspace;
+  GlobalLock& global_lock;
   InfoCounters& counters;
 };
 

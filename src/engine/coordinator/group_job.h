@@ -3,6 +3,7 @@
 #ifndef KINDRED_COORDINATOR_GROUP_JOB_H_
 #define KINDRED_COORDINATOR_GROUP_JOB_H_
 
+#include <atomic>
 #include <cstddef>
 #include <functional>
 #include <memory>
@@ -31,6 +32,8 @@ struct ScriptNeeds {
   bool gives_way = false;                  // see Request
   bool is_full = false;                    // the primary of a key that they write is at maxmemory
   RunChoices choices;
+  // Null unless they have the global lock: see GlobalLock::HeldUntil.
+  std::shared_ptr<const std::atomic<uint64_t>> locked_until_ms;
 
   void AddKeys(std::span<const ScriptWants::Key> more);
   void DropKey(const ScriptWants::Key& key);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <string>
 #include <utility>
 
 #include "absl/functional/function_ref.h"
@@ -10,6 +11,8 @@
 #include "coordinator/key_discovery.h"
 #include "coordinator/locked_run.h"
 #include "coordinator/query_run.h"
+#include "loop/global_lock.h"
+#include "request/database_holds.h"
 #include "request/locate.h"
 #include "resp/errors.h"
 #include "script/script_call.h"
@@ -19,6 +22,7 @@ namespace kindred {
 namespace {
 
 constexpr uint32_t kRunsMax = 64;  // a script that wants something else each time
+constexpr uint32_t kLockLapsesMax = 5;
 // After so many runs, or with so many keys, dry runs find the rest.
 constexpr uint32_t kDiscoverAfterRuns = 5;
 constexpr size_t kDiscoverAboveKeys = 1000;
@@ -118,13 +122,14 @@ Job GroupRun::Attempt() {
 void GroupRun::OnRan(JobResult&& result, const Turn& turn) {
   if (needs_->is_slow) ExtendDeadline(&job_.deadline_ms, turn);
   if (result.outcome == Outcome::kNotHere) return RunHere(turn);
-  if (result.outcome != Outcome::kWants) return job_.then(std::move(result), turn);
+  if (claim_ != 0 && result.failure.reason == FailureReason::kGaveWay) return OnLockLapsed(turn);
+  if (result.outcome != Outcome::kWants) return End(std::move(result), turn);
   ScriptWants wants;
   if (++runs_ > kRunsMax || !ScriptWants::Decode(result.reply, &wants)) {
     return Refuse("ERR the script wants other keys each time that it runs; nothing was done", turn);
   }
   if (job_.commands->is_segment && (wants.time || wants.queries))
-    return job_.then(JobResult::Failed({FailureReason::kRejected}), turn);
+    return End(JobResult::Failed({FailureReason::kRejected}), turn);
   ExtendDeadline(&job_.deadline_ms, turn);
   // The first time its thread may just have lost the processor, and a slow script loses to all
   // others.
@@ -137,32 +142,61 @@ void GroupRun::OnRan(JobResult&& result, const Turn& turn) {
   const bool discovers =
       (wants.queries || wants_keys) && (runs_ >= kDiscoverAfterRuns || keys() > kDiscoverAboveKeys);
   if (!wants.queries) return discovers ? Discover(turn) : Run(turn);
-  if (needs_->queries == nullptr) needs_->queries = NewQueries();
+  if (needs_->queries == nullptr) needs_->queries = NewQueries(turn);
+  needs_->queries->wants_lock ? Lock(discovers, turn) : AnswerQueries(discovers, turn);
+}
+
+void GroupRun::AnswerQueries(bool discovers, const Turn& turn) {
   const auto go_on = [self = shared_from_this(), discovers](JobResult&& asked, const Turn& then) {
-    if (asked.failure) return self->job_.then(std::move(asked), then);
+    if (asked.failure) return self->End(std::move(asked), then);
+    if (self->claim_ != 0)
+      self->parts_.global_lock.ExpectKeys(self->claim_, self->needs_->queries->ListedKeys(), then);
     ExtendDeadline(&self->job_.deadline_ms, then);
     discovers ? self->Discover(then) : self->Run(then);
   };
   std::make_shared<QueryRun>(parts_, job_, needs_->queries, go_on)->Run(turn);
 }
 
-std::shared_ptr<ScriptQueries> GroupRun::NewQueries() const {
+void GroupRun::Lock(bool discovers, const Turn& turn) {
+  needs_->queries->lacks_lock = needs_->queries->wants_lock = false;
+  if (!Sabotaged(parts_.settings.rules.list_anew)) needs_->queries->ForgetKeys();
+  job_.consistency.read = Level::Quorum();  // A single replica may lack keys.
+  claim_ = Hash64(std::to_string(parts_.clock.Name(turn.now_ms)), parts_.clock.actor()) | 1;
+  const auto go_on = [self = shared_from_this(), discovers](const Turn& then) {
+    self->AnswerQueries(discovers, then);
+  };
+  needs_->locked_until_ms = parts_.global_lock.Acquire(claim_, lapses_, go_on, turn);
+  parts_.global_lock.ExpectKeys(claim_, keys(), turn);
+}
+
+void GroupRun::Unlock(const Turn& turn) {
+  if (claim_ != 0) parts_.global_lock.Release(std::exchange(claim_, 0), turn);
+}
+
+void GroupRun::OnLockLapsed(const Turn& turn) {
+  if (++lapses_ > kLockLapsesMax) return End(JobResult::Failed({FailureReason::kContended}), turn);
+  Unlock(turn);
+  Lock(false, turn);
+}
+
+std::shared_ptr<ScriptQueries> GroupRun::NewQueries(const Turn& turn) const {
   auto queries = std::make_shared<ScriptQueries>();
   queries->cluster_face = job_.caller != nullptr && job_.caller->cluster_face;
+  queries->lacks_lock = (turn.view->is_alone() || turn.view->peer_version() >= kVersionOfHolds) &&
+                        !Sabotaged(parts_.settings.rules.lock_to_flush);
   return queries;
 }
 
 // If an earlier discovery has missed keys, the own copy may be behind.
 void GroupRun::Discover(const Turn& turn) {
-  if (job_.commands->is_segment)
-    return job_.then(JobResult::Failed({FailureReason::kRejected}), turn);
+  if (job_.commands->is_segment) return End(JobResult::Failed({FailureReason::kRejected}), turn);
   const bool checks_own = std::exchange(has_discovered_, true) && !turn.view->is_alone();
   const std::shared_ptr<ScriptQueries> queries =
-      needs_->queries != nullptr ? needs_->queries : NewQueries();
+      needs_->queries != nullptr ? needs_->queries : NewQueries(turn);
   const auto go_on = [self = shared_from_this(), queries](JobResult&& result,
                                                           const std::vector<ScriptWants>& wants,
                                                           const Turn& then) {
-    if (result.failure) return self->job_.then(std::move(result), then);
+    if (result.failure) return self->End(std::move(result), then);
     for (const ScriptWants& each : wants) {
       const std::string_view error = self->AddKeys(each.keys);
       if (!error.empty()) return self->Refuse(error, then);
@@ -204,7 +238,12 @@ std::string_view GroupRun::AddSource(size_t command, const Turn& turn) {
 }
 
 void GroupRun::Refuse(std::string_view error, const Turn& turn) {
-  job_.then(JobResult::Rejected(error), turn);
+  End(JobResult::Rejected(error), turn);
+}
+
+void GroupRun::End(JobResult&& result, const Turn& turn) {
+  Unlock(turn);
+  job_.then(std::move(result), turn);
 }
 
 }  // namespace kindred

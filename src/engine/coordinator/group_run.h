@@ -8,6 +8,9 @@
 // too many for the primary to find. If it
 // keeps wanting more keys, dry runs find the rest (coordinator/key_discovery.h).
 //
+// A script that flushes or swaps gets the global lock (loop/global_lock.h), and keeps it to its
+// end.
+//
 // Kept alive by what it waits for; of one loop.
 #ifndef KINDRED_COORDINATOR_GROUP_RUN_H_
 #define KINDRED_COORDINATOR_GROUP_RUN_H_
@@ -45,19 +48,26 @@ class GroupRun : public std::enable_shared_from_this<GroupRun> {
   bool HasOneVnode(const Turn& turn) const;
   Job Attempt();
   void OnRan(JobResult&& result, const Turn& turn);
-  std::shared_ptr<ScriptQueries> NewQueries() const;
+  std::shared_ptr<ScriptQueries> NewQueries(const Turn& turn) const;
+  void AnswerQueries(bool discovers, const Turn& turn);
+  void Lock(bool discovers, const Turn& turn);
+  void Unlock(const Turn& turn);
+  void OnLockLapsed(const Turn& turn);
   void Discover(const Turn& turn);
   // These two return an error, or nothing.
   std::string_view AddKeys(std::span<const ScriptWants::Key> keys);
   std::string_view AddSource(size_t command, const Turn& turn);
   size_t keys() const { return job_.commands->keys.size() + needs_->keys.size(); }
   void Refuse(std::string_view error, const Turn& turn);
+  void End(JobResult&& result, const Turn& turn);
 
   const CoordinatorParts& parts_;
   Job job_;
   std::function<bool()> is_abandoned_;
   const std::shared_ptr<ScriptNeeds> needs_ = std::make_shared<ScriptNeeds>();
-  uint32_t runs_ = 0;  // that wanted more
+  uint32_t runs_ = 0;    // that wanted more
+  uint64_t claim_ = 0;   // its name for the global lock; 0: it has none
+  uint32_t lapses_ = 0;  // of that lock
   bool has_discovered_ = false;
   bool has_wanted_time_ = false;
 };

@@ -13,12 +13,6 @@ namespace {
 constexpr uint64_t kListingStepMin = 1000;  // keys that are examined to extend a listing,
 constexpr uint64_t kListingPageMax = 4000;  // and by one SCAN
 
-size_t ListedKeysOf(const ScriptQueries& queries) {
-  size_t keys = 0;
-  for (const auto& [filter, listing] : queries.listings) keys += listing.keys().size();
-  return keys;
-}
-
 }  // namespace
 
 QueryRun::QueryRun(const CoordinatorParts& parts, const Job& job,
@@ -101,7 +95,7 @@ void QueryRun::OnPage(const ReplyNode& page, std::string_view, const Turn& turn)
   listing.AddRange(range_.from, next == 0 ? kCursorEnd : next, examined);
   range_.from = listing.KnownUntil(range_.from);
   range_.examine = range_.from == kCursorEnd ? 0 : range_.examine - examined;
-  if (ListedKeysOf(*queries_) > kScriptKeysMax) result_ = JobResult::Rejected(kScriptTooLarge);
+  if (queries_->ListedKeys() > kScriptKeysMax) result_ = JobResult::Rejected(kScriptTooLarge);
 }
 
 void QueryRun::RunCommand(const Turn& turn) {

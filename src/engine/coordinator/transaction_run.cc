@@ -326,6 +326,7 @@ void TransactionRun::OnComputed(const Turn& turn) {
   });
   for (const size_t key : not_overwritten) reads_.Forget(key);
   if (!not_overwritten.empty()) return Read(turn);
+  if (DismissUnlocked(turn)) return Restart(turn);
   computation_->writes() ? Prepare(turn) : Validate(turn);
 }
 
@@ -411,7 +412,8 @@ void TransactionRun::Prepare(const Turn& turn) {
   const bool is_extended = parts_.timeout_extension.MoreMs(turn.now_ms) > 0;
   if (is_extended && reads_.size() > kNarrowKeysMax)
     late_ms_ = std::max(late_ms_, kExtendedTimeouts * turn.timeout_ms);
-  const auto pops = [this](const Job& each) {
+  const auto needs_decision = [this](const Job& each) {
+    if (each.needs->locked_until_ms != nullptr) return true;
     const Commands::Command* const single = each.commands->single();
     return single != nullptr && IsDecidedPop(*single->row, parts_.settings.rules);
   };
@@ -422,8 +424,8 @@ void TransactionRun::Prepare(const Turn& turn) {
     return IsPageKey(reads_.keys()[key]) && reads_.records()[key].empty() &&
            !Sabotaged(parts_.settings.rules.date_new_trees);
   };
-  if (!decision_.is_open() &&
-      (!is_one_share || !reads_.Where(is_new_page).empty() || std::ranges::any_of(jobs_, pops)))
+  if (!decision_.is_open() && (!is_one_share || !reads_.Where(is_new_page).empty() ||
+                               std::ranges::any_of(jobs_, needs_decision)))
     decision_.Open(ExtraTimeMs(effort(), turn), turn);
   if (!is_one_share) terms_.writer = parts_.events.TagParts(writer_);
   const bool checks_room = turn.view->peer_version() >= kOutlinesVersion &&
@@ -453,7 +455,7 @@ void TransactionRun::OnPrepared(Votes&& votes, const Turn& turn) {
   if (MeetsFlush() && !std::has_single_bit(Dbs())) return RestartAfterFlush(turn);
   // However long it has waited: to run out of time now would leave the outcome unknown.
   ExtendDeadline(&terms_.deadline_ms, turn);
-  if (Dismiss(IsAbandoned, GaveWay(), turn)) return Restart(turn);
+  if (Dismiss(IsAbandoned, GaveWay(), turn) || DismissUnlocked(turn)) return Restart(turn);
   const auto hear = [self = shared_from_this()](CommitRecord::Result result, const Turn& then) {
     self->OnDecided(result, then);
   };
@@ -554,6 +556,15 @@ uint16_t TransactionRun::Dbs() const {
 bool TransactionRun::MeetsFlush() const {
   const uint16_t dbs = parts_.flushes.HeldOrFlushedSince(flushes_);
   return dbs != 0 && (dbs & Dbs()) != 0 && !Sabotaged(parts_.settings.rules.flush_reads);
+}
+
+bool TransactionRun::DismissUnlocked(const Turn& turn) {
+  const auto is_unlocked = [&](const Job& job) {
+    const auto& until_ms = job.needs->locked_until_ms;
+    return until_ms != nullptr && until_ms->load() <= turn.arrived_ms &&
+           !Sabotaged(parts_.settings.rules.check_lock);
+  };
+  return Dismiss(is_unlocked, GaveWay(), turn);
 }
 
 // This is no contention, so its keys need no locks.

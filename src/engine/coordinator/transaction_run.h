@@ -98,6 +98,8 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
   uint16_t Dbs() const;  // of its keys, as a bit set
   // Whether one of them was flushed since it began to read, or is about to be.
   bool MeetsFlush() const;
+  // Ends a job whose global lock may have lapsed: its listings may lack keys. False: it goes on.
+  bool DismissUnlocked(const Turn& turn);
   void RestartAfterFlush(const Turn& turn);
   void OnConflict(std::span<const size_t> keys, const Turn& turn);
   void OnFailure(const JobResult& result, std::span<const size_t> keys, const Turn& turn);

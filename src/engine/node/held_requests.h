@@ -33,6 +33,10 @@ class HeldRequests {
   // It still runs, as a write does whose client has gone.
   void Abandon(uint64_t id);
 
+  // All databases are held for the global lock (loop/global_lock.h).
+  bool is_locked() const { return is_locked_; }
+  void set_is_locked(bool is_locked) { is_locked_ = is_locked; }
+
   bool WantsRelease() const { return (awaited_dbs_ & ~HeldDbs()) != 0; }
   // Hands out all of them. Those that still have to wait come back through TryAdd.
   void Release(uint64_t now_ms, absl::FunctionRef<void(Request request, bool is_abandoned)> submit);
@@ -47,12 +51,15 @@ class HeldRequests {
     bool is_abandoned = false;
   };
 
-  uint16_t HeldDbs() const { return holds_.drains() ? uint16_t{UINT16_MAX} : holds_.dbs(); }
+  uint16_t HeldDbs() const {
+    return is_locked_ || holds_.drains() ? uint16_t{UINT16_MAX} : holds_.dbs();
+  }
 
   const DatabaseHolds& holds_;
   std::map<uint64_t, Held> held_;  // by id, which is their order of arrival
   uint16_t named_dbs_ = 0;         // of these requests
   uint16_t awaited_dbs_ = 0;       // stored; for whose holds they wait
+  bool is_locked_ = false;
 };
 
 }  // namespace kindred

@@ -404,6 +404,10 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
               if (link != 0) keyspace_.OnFlush(link, m, turn);
             },
             [&](Flushed& m) { keyspace_.OnFlushed(from, m, turn); },
+            [&](LockAsk& m) {
+              if (link != 0) global_lock_.OnAsk(link, m, turn);
+            },
+            [&](LockTell& m) { global_lock_.OnTell(from, m, turn); },
             [&](Audience& m) {
               TakeAudience(shared_.channels(), shared_.cluster(), shared_.store(), from, m);
               if (m.anew) shared_.events().ForgetCopies(turn);
@@ -588,10 +592,12 @@ void Node::OnScanned(uint64_t ticket, Page page, uint64_t now_ms) {
 bool Node::WantsEndTurn() const {
   return coordinator_.WantsEndTurn() || frame_router_.WantsEndTurn() ||
          shared_.primaries().SenderOf(loop_).WantsFlush() || replies_.WantsFlush() ||
-         held_leases_.WantsEndTurn() || read_frames_.WantsEndTurn() || held_.WantsRelease();
+         held_leases_.WantsEndTurn() || read_frames_.WantsEndTurn() || held_.WantsRelease() ||
+         global_lock_.WantsFollow();
 }
 
 void Node::EndTurn(uint64_t now_ms) {
+  if (global_lock_.WantsFollow()) FollowGlobalLock(now_ms);
   ReleaseHeld(now_ms);
   do {
     const Turn turn = TurnAt(now_ms);
@@ -623,6 +629,7 @@ void Node::OnTick(uint64_t now_ms) {
   DispatchEarly(turn);
   if (databases_ != turn.topology().databases()) shared_.events().ForgetCopies(turn);
   databases_ = turn.topology().databases();
+  global_lock_.OnTick(turn);
   coordinator_.OnTick(turn);
   frame_router_.OnTick(turn);
   read_frames_.OnTick(turn);

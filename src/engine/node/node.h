@@ -27,6 +27,7 @@
 #include "coordinator/coordinator.h"
 #include "coordinator/far_counts.h"
 #include "coordinator/keyspace.h"
+#include "loop/global_lock.h"
 #include "loop/held_leases.h"
 #include "loop/key_prefetcher.h"
 #include "maintenance/cleaner.h"
@@ -151,6 +152,7 @@ class Node {
   // True: it waits for a flush or a swap, and has an id.
   bool Holds(Request& request, uint64_t now_ms);
   void ReleaseHeld(uint64_t now_ms);
+  void FollowGlobalLock(uint64_t now_ms);
   void TickHolds(uint64_t now_ms);
   Submitted Settled(const Submitted& submitted, std::string* reply, const Turn& turn);
   Submitted SubmitPublish(const Request& request, std::string* reply, const Turn& turn);
@@ -201,6 +203,7 @@ class Node {
   FrameReceiver frames_;
   PeerTimings timings_;
   HeldLeases held_leases_;
+  GlobalLock global_lock_{shared_.settings(), shared_.lock_table()};
 
   StepJoiner step_joiner_;
   OwnCopy own_copy_;

@@ -1,4 +1,5 @@
-// How clients' commands wait for a flush or a swap (request/database_holds.h).
+// How clients' commands wait for a flush or a swap (request/database_holds.h), and for the global
+// lock (loop/global_lock.h).
 #include <string>
 #include <utility>
 
@@ -41,9 +42,23 @@ void Node::ReleaseHeld(uint64_t now_ms) {
   });
 }
 
+// The commands that have waited start between two claims, or a series of scripts would starve them.
+void Node::FollowGlobalLock(uint64_t now_ms) {
+  if (!shared_.lock_table().Binds(loop_)) {
+    held_.set_is_locked(false);
+    ReleaseHeld(now_ms);
+  }
+  held_.set_is_locked(global_lock_.Follow(coordinator_.client_requests(), loop_));
+}
+
 void Node::TickHolds(uint64_t now_ms) {
+  const uint64_t over_ms = now_ms - shared_.timeout_extension().MoreMs(now_ms);
+  if (held_.is_locked() || global_lock_.WantsFollow()) {
+    shared_.lock_table().Lapse(over_ms);
+    FollowGlobalLock(now_ms);
+  }
   DatabaseHolds& holds = shared_.flushes().holds();
-  holds.Lapse(now_ms - shared_.timeout_extension().MoreMs(now_ms));
+  holds.Lapse(over_ms);
   ReleaseHeld(now_ms);
   if (holds.drains() && coordinator_.client_requests() == 0 && keyspace_.idle())
     holds.NoteDrained(loop_);

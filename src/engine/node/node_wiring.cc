@@ -79,6 +79,7 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
                     read_frames_,
                     concluder_,
                     keyspace_,
+                    global_lock_,
                     shared.counters()},
                    loop),
       far_counts_(shared.counters()),

@@ -12,6 +12,7 @@
 #include <string_view>
 
 #include "channels/channel_directory.h"
+#include "loop/global_lock_table.h"
 #include "maintenance/contacts.h"
 #include "maintenance/hint_holders.h"
 #include "primary/primaries.h"
@@ -96,6 +97,7 @@ class Shared {
   LeaseKeeper& lease_keeper() { return lease_keeper_; }
   EventFeed& events() { return events_; }
   FlushWatermarks& flushes() { return flushes_; }
+  GlobalLockTable& lock_table() { return lock_table_; }
   CurrentRoster& roster() { return roster_; }
   CallMaker& calls() { return calls_; }
   Primaries& primaries() { return primaries_; }
@@ -143,6 +145,7 @@ class Shared {
   LeaseKeeper lease_keeper_;
   EventFeed events_;
   FlushWatermarks flushes_;
+  GlobalLockTable lock_table_;
   CurrentRoster roster_;
   CallMaker calls_;
   Primaries primaries_;

@@ -208,6 +208,11 @@ struct Rules {
   Rule flush_shares = true;    // no share is prepared after a flush that is later than its decision
   Rule flush_reads = true;     // a transaction does not read on both sides of a flush
   Rule drain_for_swap = true;  // commands end before any node swaps databases
+  Rule lock_to_flush = true;   // a script that flushes or swaps takes the global lock
+  Rule drain_for_lock = true;  // it waits for the commands that have begun
+  Rule lock_in_order = true;   // and for the scripts whose claims have lower names
+  Rule list_anew = true;       // it forgets the keys that it has listed without the lock
+  Rule check_lock = true;      // it does not commit once the lock may have lapsed
   Rule date_new_trees = true;  // a share with a new tree has a decision, which a flush can end
   Rule outlive_flush = true;   // a flush of one database drops no undecided write of another
   Rule await_joiner = true;    // commands stay atomic while a joiner's links come up

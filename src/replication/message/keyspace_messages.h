@@ -62,6 +62,19 @@ struct Flushed {
   uint64_t clock = 0;
 };
 
+// Makes, renews or ends a claim to the global lock (loop/global_lock.h).
+struct LockAsk {
+  uint64_t name = 0;
+  uint64_t lease_ms = 0;  // 0: it ends, and there is no answer
+  uint64_t until_ms = 0;  // by the asker's clock; the answer repeats it
+};
+struct LockTell {
+  uint64_t name = 0;
+  uint64_t until_ms = 0;
+  uint64_t since_ms = 0;  // by the answerer's clock; it changes if the lease has lapsed
+  bool is_drained = false;
+};
+
 // How much these keys are worth to those who use them through the asked replica (KeyUses), which
 // counts from now on what the asker goes by.
 struct UseAsk {
@@ -82,6 +95,8 @@ KINDRED_MESSAGE_TYPE(Flush, 14);
 KINDRED_MESSAGE_TYPE(Flushed, 15);
 KINDRED_MESSAGE_TYPE(UseAsk, 46);
 KINDRED_MESSAGE_TYPE(UseTell, 47);
+KINDRED_MESSAGE_TYPE(LockAsk, 102);
+KINDRED_MESSAGE_TYPE(LockTell, 103);
 
 }  // namespace kindred
 

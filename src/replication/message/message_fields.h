@@ -9,6 +9,7 @@
 #include "message/disaster_fields.h"
 #include "message/failure_fields.h"
 #include "message/field_codec.h"
+#include "message/flush_fields.h"
 #include "message/frame_fields.h"
 #include "message/node_fields.h"
 #include "message/search_fields.h"
@@ -294,15 +295,6 @@ void Extension(auto& io, Is<Forwarded> auto& forwarded) {
 inline bool HasExtension(const ScanAsk& ask) { return !ask.vnodes.empty(); }
 void Extension(auto& io, Is<ScanAsk> auto& ask) { io.Blob("vnodes", ask.vnodes); }
 
-inline bool HasExtension(const Flush& flush) {
-  return flush.hold != 0 || flush.begins_hold || !flush.absent.empty();
-}
-void Extension(auto& io, Is<Flush> auto& flush) {
-  io.Id(flush.hold);
-  io.Flag("holds", flush.begins_hold);
-  io.List("absent", flush.absent, [](auto& each, auto& node) { each.Number("", node); });
-}
-
 inline bool HasExtension(const Freeze& freeze) { return freeze.drains || freeze.resumes; }
 void Extension(auto& io, Is<Freeze> auto& freeze) {
   io.Flag("drains", freeze.drains);
@@ -373,17 +365,6 @@ inline constexpr auto kAsCounts = [](auto& io, auto& counts) {
 void Fields(auto& io, Is<CountTell> auto& tell) {
   io.Id(tell.id);
   io.List("", tell.by_db, kAsCounts);
-}
-
-void Fields(auto& io, Is<Flush> auto& flush) {
-  io.Id(flush.id);
-  io.Number("dbs", flush.dbs);
-  io.Time("time", flush.time);
-}
-
-void Fields(auto& io, Is<Flushed> auto& flushed) {
-  io.Id(flushed.id);
-  io.Time("clock", flushed.clock);
 }
 
 // --- what replicas hold
