@@ -6,6 +6,10 @@ from kindred import SLOWNESS, Cluster, ReplyError, run, wait_until
 from repeating import repeating
 
 FLUSHES = 30
+COMMANDS = [("flushall",), ("flushdb",)]
+SCRIPTS = [("eval", source, 0) for source in (
+    "redis.call('keys', '*') return redis.call('flushall')",
+    "redis.call('swapdb', 0, 1) redis.call('select', 1) return redis.call('flushdb')")]
 
 
 class Counting:
@@ -99,7 +103,7 @@ def flush_once_beside(servers, command, work):
     with repeating([(server, work) for server in servers * (6 // len(servers))]) as wait_for, \
             servers[0].client() as client:
         wait_for(2)
-        assert client(command) == "OK"
+        assert client(*command) == "OK"
         wait_for(2)
 
 
@@ -134,9 +138,9 @@ def expect_one_restart(servers, client, command):
     assert sorted(count for count in counts if count < 10**9) == list(range(1, int(client("get", "n")) + 1))
 
 
-def expect_one_moment(servers, times):
+def expect_one_moment(servers, times, commands=COMMANDS):
     with servers[-1].client() as client:
-        for command in ("flushall", "flushdb") * times:
+        for command in commands * times:
             for expect in (expect_no_half, expect_nothing_carried_over, expect_one_restart):
                 expect(servers, client, command)
 
@@ -149,12 +153,43 @@ def test_a_flush_is_one_moment_on_a_single_node(directory):
     expect_one_moment(Cluster(directory, 1).start().servers, times=2)
 
 
+def test_a_flush_in_a_script_is_one_moment_on_three_nodes(directory):
+    expect_one_moment(Cluster(directory).start().servers, times=1, commands=SCRIPTS)
+
+
+def test_a_flush_in_a_script_is_one_moment_on_a_single_node(directory):
+    expect_one_moment(Cluster(directory, 1).start().servers, times=1, commands=SCRIPTS)
+
+
+def test_functions_that_flush_in_transactions_take_turns(directory):
+    cluster = Cluster(directory).start()
+
+    def replace_all(client, name):
+        replies = client.pipeline([("multi",), ("fcall", "clear", 0), ("set", f"key{name}", 1), ("exec",)])
+        removed.extend(replies[-1][0])
+        written.append(f"key{name}".encode())
+
+    removed, written = [], []
+    with cluster[0].client() as client:
+        client("function", "load", """#!lua name=flushes
+            redis.register_function('clear', function()
+                local keys = redis.call('keys', '*')
+                redis.call('flushdb')
+                return keys
+            end)""")
+        with repeating([(server, replace_all) for server in cluster.servers * 2]) as wait_for:
+            wait_for(3)
+        assert client("dbsize") == 1
+        assert sorted(removed + client("keys", "*")) == sorted(written)
+
+
 def test_a_flush_is_one_moment_on_five_nodes_and_with_one_down(directory):
     cluster = Cluster(directory, 5).start()
     expect_one_moment(cluster.servers, times=8)
+    expect_one_moment(cluster.servers, times=3, commands=SCRIPTS)
     cluster[4].kill()
     cluster.wait_ready(alive=4)
-    expect_one_moment(cluster.servers[:4], times=3)
+    expect_one_moment(cluster.servers[:4], times=3, commands=COMMANDS + SCRIPTS)
 
 
 def test_no_node_shows_the_old_database_after_another_has_shown_the_new(directory):
