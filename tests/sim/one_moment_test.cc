@@ -251,6 +251,22 @@ std::string ScriptStallsWithTheLock(uint64_t seed, const Rules& rules) {
   return story.RunFor(0);
 }
 
+// A DEL is prepared, and will be aborted because its coordinator has died.
+std::string ScriptFlushesBehindADeleteInDoubt(uint64_t seed, const Rules& rules) {
+  MomentStory story(seed, Operator::Servers(3, rules));
+  const std::string one = story.KeyWithPrimary(0), other = story.KeyWithPrimary(1);
+  story.op.Ask(2, {"mset", one, "1", other, "1"});
+  story.op.Wait(0.05);
+  story.Send(2, {{0, {"del", one, other}}});
+  if (!story.RunUntilSent<Guarded>([](const Guarded& write) { return !write.decision.empty(); }))
+    return "nothing is prepared";
+  story.world.CrashNode(2);
+  const size_t flush = story.Send(0, {{0, {"eval", kCallsItsArguments, "0", "flushdb"}}});
+  story.op.Wait(3);
+  if (story.calls[flush].reply.empty()) return "the flush has failed";
+  return story.op.Ask(0, {"exists", one, other}) == ":0\r\n" ? "" : "a key is left";
+}
+
 // The flush does not reach node 2, which goes on writing. Node 1 gets the watermark late.
 std::string FlushPastAPrimary(uint64_t seed, const Rules& rules) {
   Rules stays_primary = rules;
@@ -480,6 +496,7 @@ TEST(OneMoment, AMovedKeyOutlivesAFlushOfItsSource) { ExpectOneMoment(FlushOfThe
 TEST(OneMoment, Swaps) { ExpectOneMoment(SwapsAndFlushes); }
 TEST(OneMoment, FlushesAndSwapsInScripts) { ExpectOneMoment(ScriptsFlushAndSwap); }
 TEST(OneMoment, ScriptsFlushWhileANodeIsDown) { ExpectOneMoment(ScriptsFlushWhileOneIsDown); }
+TEST(OneMoment, AScriptFlushesKeysInDoubt) { ExpectOneMoment(ScriptFlushesBehindADeleteInDoubt); }
 TEST(OneMoment, AScriptWhoseLockHasLapsedListsAgain) { ExpectOneMoment(ScriptStallsWithTheLock); }
 TEST(OneMoment, CommandsOnSeveralKeysWhileANodeJoins) { ExpectOneMoment(NodeJoins); }
 TEST(OneMoment, AWideCommandWhileANodeJoins) { ExpectOneMoment(DeletesWhileANodeJoins); }
@@ -547,6 +564,7 @@ TEST(OneMomentSabotage, OfScripts) {
   EXPECT_TRUE(IsCaughtWithin(30, &Rules::drain_for_lock, ScriptsFlushAndSwap));
   EXPECT_TRUE(IsCaughtWithin(30, &Rules::lock_in_order, ScriptsFlushAndSwap));
   EXPECT_TRUE(IsCaughtWithin(30, &Rules::list_anew, ScriptsFlushAndSwap));
+  EXPECT_TRUE(IsCaughtWithin(20, &Rules::list_doubtful, ScriptFlushesBehindADeleteInDoubt));
   EXPECT_TRUE(IsCaughtWithin(20, &Rules::check_lock, ScriptStallsWithTheLock));
 }
 

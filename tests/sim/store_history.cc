@@ -44,7 +44,6 @@ int64_t CountOnModel(const std::string& name, std::span<const std::string> args,
 
 std::string RunOnModel(const StoreCommand& command, ModelStore& store) {
   ModelDb &db = store.at(command.db), &other = store.at(command.db == 0 ? 1 : 0);
-  // A script calls its arguments.
   const auto words = std::span(command.words).subspan(command.words.front() == "eval" ? 3 : 0);
   const std::string& name = words.front();
   const auto args = words.subspan(1);

@@ -10,7 +10,8 @@
 
 namespace kindred {
 
-// GET, SET, INCR, MGET, MSET, DEL, COPY with REPLACE, MOVE, FLUSHDB, FLUSHALL or SWAPDB.
+// GET, SET, INCR, MGET, MSET, DEL, COPY with REPLACE, MOVE, FLUSHDB, FLUSHALL or SWAPDB. Or an EVAL
+// without keys, whose arguments are one of these.
 struct StoreCommand {
   uint8_t db = 0;  // 0 or 1
   std::vector<std::string> words;

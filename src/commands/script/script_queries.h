@@ -88,6 +88,8 @@ struct ScriptQueries {
   // A flush or a swap needs listings that stay complete, and so the global lock.
   bool lacks_lock = false;
   bool wants_lock = false;
+  // Flushed or swapped. All their listed keys are read, so a listing may have too many.
+  std::set<uint8_t> rewritten_dbs;
   std::map<KeyFilter, KeyListing> listings;
   std::map<Command, std::string> replies;  // RESP
   std::set<Range> open_ranges;

@@ -30,8 +30,9 @@ Change ChangeThatCopies(const ValueView* value) {
   return Change::Put({value->kind, value->expires_ms, std::string(value->payload)});
 }
 
-// A run that only guesses may be in a branch that the real one never takes.
-void NeedGlobalLock(ScriptContext& run) {
+// A run that only guesses asks for no lock: it may be in a branch that the real one never takes.
+void NeedAllKeys(ScriptContext& run, uint8_t db) {
+  run.queries->rewritten_dbs.insert(db);
   if (run.queries->lacks_lock && run.guess == nullptr && run.wants.empty())
     run.wants.queries = run.queries->wants_lock = true;
 }
@@ -148,7 +149,7 @@ void ScriptRun::AskSession(const CommandRow& row, Args args, ReplyWriter& reply)
 // FLUSHDB and SWAPDB write each key, unlike outside a script: so they take effect together with the
 // script's other writes, or not at all.
 void ScriptRun::Flush(uint8_t db) {
-  NeedGlobalLock(context());
+  NeedAllKeys(context(), db);
   for (std::string_view name : keyspace().Keys(db, "*")) {
     Replace(DraftOf(name, db), Change::Delete());
   }
@@ -156,7 +157,7 @@ void ScriptRun::Flush(uint8_t db) {
 
 void ScriptRun::Swap(uint8_t one, uint8_t other) {
   if (one == other) return;
-  NeedGlobalLock(context());
+  for (const uint8_t db : {one, other}) NeedAllKeys(context(), db);
   ScriptKeyspace::Names names = keyspace().Keys(one, "*");
   for (std::string_view name : keyspace().Keys(other, "*")) names.push_back(name);
   std::ranges::sort(names);

@@ -53,6 +53,7 @@ Submitted Keyspace::Submit(const Request& request, const Turn& turn, Then then) 
   job.begun_ms = turn.now_ms;
   job.cluster_face = request.cluster_face;
   job.extra_vnodes = request.extra_vnodes;
+  job.lists_doubtful = request.lists_doubtful && !Sabotaged(parts_.settings.rules.list_doubtful);
   job.step_ms = request.deadline_ms - std::min(request.deadline_ms, turn.now_ms);
   const std::string_view name = request.row->name;
   if (name == "dbsize") {

@@ -119,6 +119,7 @@ class Keyspace {
     bool wrapped = false;            // RANDOMKEY came to the end and began again
     bool has_tagged_cursor = false;  // CLUSTERSCAN
     bool is_local = false;           // at LOCAL_QUORUM
+    bool lists_doubtful = false;     // see Request
     Level level = Level::Quorum();
     uint32_t need = 0;  // replicas that this step has to read
 

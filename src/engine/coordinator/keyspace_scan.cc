@@ -283,6 +283,7 @@ void Keyspace::OnScanTell(Peer from, ScanTell tell, const Turn& turn) {
   for (ScanTell::Item& item : tell.items) {
     const uint16_t slot = ByteReader(item.key).U16() % kSlots;
     if (!HasVnode(job->vnodes[from], turn.topology().VnodeOf(slot))) continue;
+    if (job->lists_doubtful && NewestLive(item.record, turn.time_ms) == nullptr) continue;
     Record& record = job->items[item.key];
     record = record.empty() ? std::move(item.record) : Merge(record, item.record);
   }

@@ -49,7 +49,8 @@ void QueryRun::Ask(Args args, uint8_t db, OnReply on_reply, const Turn& turn) {
                         .db = db,
                         .consistency = &consistency_,
                         .cluster_face = queries_->cluster_face,
-                        .deadline_ms = turn.DeadlineMs(turn.timeout_ms)};
+                        .deadline_ms = turn.DeadlineMs(turn.timeout_ms),
+                        .lists_doubtful = queries_->rewritten_dbs.contains(db)};
   const auto hear = [self = shared_from_this(), on_reply](
                         const std::string& bytes, const Failure& failure, const Turn& then) {
     ReplyNode reply;

@@ -57,6 +57,8 @@ struct Request {
   Atomicity atomicity = Atomicity::kOff;
   // With cluster_face, by vnode: those that such a command covers as well. May be empty.
   std::vector<bool> extra_vnodes = {};
+  // A scan lists each key of which a replica has a value, as a delete may still be aborted.
+  bool lists_doubtful = false;
   std::shared_ptr<const ScriptCaller> caller = {};  // of a script
   uint64_t connection = 0;                          // the client's id; 0: the node's own request
   uint8_t traced = 0;  // what a script is to report with its reply (script/script_trace.h)

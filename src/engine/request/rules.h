@@ -212,6 +212,7 @@ struct Rules {
   Rule drain_for_lock = true;  // it waits for the commands that have begun
   Rule lock_in_order = true;   // and for the scripts whose claims have lower names
   Rule list_anew = true;       // it forgets the keys that it has listed without the lock
+  Rule list_doubtful = true;   // it lists a key whose delete is undecided
   Rule check_lock = true;      // it does not commit once the lock may have lapsed
   Rule date_new_trees = true;  // a share with a new tree has a decision, which a flush can end
   Rule outlive_flush = true;   // a flush of one database drops no undecided write of another
