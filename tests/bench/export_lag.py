@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """The lag of `kindred export --follow` from three nodes to a Redis or Valkey (PEER in the
-environment). It prints a table for docs/benchmarks/transfers.md.
+environment). It prints a table.
 
 The lag is the time from the reply to a write until the target shows that write. All is on the
 loopback address, and is gone when the script ends.

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""Two lock scripts beside a plain SET, at one of three nodes. It prints a table for
-docs/benchmarks/performance.md. The path of the binary is in KINDRED_BINARY."""
+"""Two lock scripts beside a plain SET, at one of three nodes. It prints a table.
+The path of the binary is in KINDRED_BINARY."""
 
 import argparse
 import csv

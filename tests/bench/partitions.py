@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """What clients notice of partial partitions, and how soon replicas agree after a fault. It prints
-one Markdown table for docs/operate/failures.md and docs/concepts/repair.md.
+one Markdown table for docs/benchmarks/failures.md.
 The path of the binary is in KINDRED_BINARY.
 
 The loads and the faults are those of partial_partition_test.py and convergence_test.py in

@@ -1,6 +1,6 @@
 // `kindred_plans` prints how evenly clusters of up to 100 nodes are dealt, how much each join
 // moves, and how long it takes to plan a change of 1,000 nodes: the tables of
-// docs/reference/limits.md.
+// docs/benchmarks/scaling.md.
 #include <algorithm>
 #include <chrono>
 #include <cmath>

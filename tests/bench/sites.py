@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Latency and recovery with 40 ms between sites. It prints the table of docs/operate/sites.md, in about
+"""Latency and recovery with 40 ms between sites. It prints a table, in about
 three minutes. The path of the binary is in KINDRED_BINARY.
 
 All links pass through relays, also those without a delay. One client sends one command at a time.

@@ -17,13 +17,13 @@ add_executable(kindred_sim main.cc)
 target_link_libraries(kindred_sim PRIVATE kindred_sim_world CLI11::CLI11)
 kindred_use_precompiled_headers(kindred_headers kindred_sim_world kindred_sim)
 
-# What docs/operate/failures.md says of gossip.
+# What docs/benchmarks/scaling.md says of gossip.
 add_executable(gossip_table gossip_table.cc)
 target_include_directories(gossip_table PRIVATE ${CMAKE_SOURCE_DIR})
 target_link_libraries(gossip_table PRIVATE kindred_membership)
 kindred_use_precompiled_headers(kindred_headers gossip_table)
 
-# What docs/operate/capacity.md says of the cost of operations.
+# What docs/benchmarks/scaling.md says of the cost of operations.
 add_executable(cost_table cost_table.cc)
 target_link_libraries(cost_table PRIVATE kindred_sim_world)
 kindred_use_precompiled_headers(kindred_headers cost_table)

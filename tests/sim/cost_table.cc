@@ -1,4 +1,4 @@
-// Prints the table of costs in docs/operate/capacity.md.
+// Prints the table of costs in docs/benchmarks/scaling.md.
 #include <cstdio>
 #include <vector>
 

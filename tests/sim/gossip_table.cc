@@ -1,5 +1,5 @@
 // Prints how soon gossip finds that a node is dead, how often it is wrong, and how soon all know
-// what is new, as a table for docs/operate/failures.md: gossip_table [NODES...]
+// what is new, as a table for docs/benchmarks/scaling.md: gossip_table [NODES...]
 #include <algorithm>
 #include <cstdlib>
 #include <string>

@@ -49,7 +49,8 @@ def linked_from(name):
 
 def test_the_indexes_lead_to_all_pages(_):
     listed = {"README.md", *(f"docs/{name}" for name in RELEASED)}
-    for index in ("README.md", "docs/README.md", "docs/internals/architecture.md"):
+    for index in ("README.md", "docs/README.md", "docs/benchmarks/README.md",
+                  "docs/internals/architecture.md"):
         assert index in listed
         listed |= linked_from(index)
     assert set(pages.names()) <= listed, set(pages.names()) - listed
@@ -89,11 +90,10 @@ def test_sources_name_sections_that_there_are(_):
     assert named > 10 and not broken, (named, broken)
 
 
-def test_headline_figures_are_those_of_the_benchmark(_):
-    measured = "".join(map(pages.read, files("docs/benchmarks/*.md")))
-    figures = re.findall(r"\b\d+,\d{3}\b", pages.read("README.md"))
-    assert len(figures) >= 4, figures
-    assert not [figure for figure in figures if f"| {figure} |" not in measured], figures
+def test_tables_of_measurements_are_only_in_the_benchmarks(_):
+    head = re.compile(r"^\|.*\b(op/s|p50|p99|ratio)\b.*\s\| ---", re.MULTILINE)
+    measured = [name for name in pages.names() if head.search(pages.read(name))]
+    assert {os.path.dirname(name) for name in measured} == {"docs/benchmarks"}, measured
 
 
 if __name__ == "__main__":

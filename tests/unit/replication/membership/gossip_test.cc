@@ -92,7 +92,7 @@ TEST(Gossip, NothingIsSaidTwice) {
   EXPECT_TRUE(tell.missing.empty());
 }
 
-// The figures of docs/operate/failures.md, with room: tests/sim/gossip_table.cc has them exactly.
+// The figures of docs/benchmarks/scaling.md, with a margin: tests/sim/gossip_table.cc prints them.
 TEST(Gossip, ManyNodesLearnWhatIsNewAndWhoIsDead) {
   constexpr size_t kNodes = 40;
   for (uint64_t seed = 1; seed <= 5; ++seed) {
