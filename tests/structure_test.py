@@ -92,7 +92,7 @@ class Manual(unittest.TestCase):
 
     def test_a_ratio_agrees_with_its_two_rates(self):
         rows = [(page.name, cells) for page in PAGES for cells in published_ratios(page)]
-        self.assertLessEqual({"README.md", "performance.md", "pipelines.md", "transfers.md"},
+        self.assertLessEqual({"large-data.md", "performance.md", "pipelines.md", "transfers.md"},
                              {name for name, _ in rows})
         for name, cells in rows:
             with self.subTest(page=name, cells=cells):
@@ -105,6 +105,38 @@ class Manual(unittest.TestCase):
                  for name in row["folders"].split(", ")}
         self.assertEqual(named, {folder.relative_to(SOURCES).parts[1]
                                  for folder in folders(SOURCES) if folder.parent != SOURCES})
+
+
+class ProtocolPage(unittest.TestCase):
+    def names_in(self, column, pattern=r"`(\w+)`"):
+        names = []
+        for row in table_rows(ROOT / "docs/internals/protocol.md"):
+            if row.get(column, "") not in ("", "none"):
+                self.assertRegex(row[column], pattern)
+                names += re.findall(pattern, row[column])
+        self.assertTrue(names, column)
+        return names
+
+    def test_each_assertion_is_in_its_file(self):
+        for name, condition in self.names_in("assertion", r"`([\w/.]+)`: `(.+?)`"):
+            code = " ".join(word for file in SOURCES.glob(f"*/{name}")
+                            for word in file.read_text().split())
+            checks = re.findall(r"CHECK\([^;]*", code)
+            self.assertTrue(any(condition in check for check in checks), (name, condition))
+
+    def test_each_sabotage_exists_and_is_run(self):
+        variants = (TESTS / "sim/variants.h").read_text()
+        switches = dict(re.findall(r'{"(\w+)", &Rules::(\w+)}', variants))
+        searched = re.findall(r'Variant{"(\w+)"', (TESTS / "sim/sabotage_test.cc").read_text())
+        scripted = "".join(file.read_text() for file in TESTS.glob("golden/*_test.cc"))
+        for name in self.names_in("sabotage"):
+            self.assertTrue(f'"{name}"' in variants, name)
+            self.assertTrue(name in searched or f".{switches[name]} = " in scripted, name)
+
+    def test_each_message_exists(self):
+        headers = "".join(file.read_text() for file in SOURCES.glob("*/message/*_messages.h"))
+        named = {*self.names_in("request"), *self.names_in("reply")}
+        self.assertEqual(named - set(re.findall(r"struct (\w+)", headers)), set())
 
 
 if __name__ == "__main__":
