@@ -17,7 +17,7 @@ constexpr std::string_view kLogFiles =
 constexpr std::string_view kEviction =
     "eviction runs in the background, as fast as commands add data";
 constexpr std::string_view kReplicas =
-    "replication is leaderless and automatic; see replicas and write-quorum";
+    "replication and failover are automatic; see replicas and write-quorum";
 constexpr std::string_view kClusters =
     "discovery, failure detection and failover are automatic; see join";
 constexpr std::string_view kEncodings = "Kindred has its own storage format";
