@@ -5,7 +5,7 @@ set(CPACK_PACKAGE_NAME kindred)
 set(CPACK_PACKAGE_CONTACT "The Kindred project")
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "clustered key-value server that speaks the Redis protocol")
 set(CPACK_DEBIAN_PACKAGE_DESCRIPTION
-  "Keeps every key on several nodes, without a leader, and answers a write when
+  "Keeps every key on several nodes, and answers a write when
 it is synced to disk on a majority of them. Started alone, as this package
 does, it is a durable single Redis whose data may be larger than memory.")
 set(CPACK_DEBIAN_PACKAGE_SECTION database)
