@@ -184,6 +184,7 @@ World::World(uint64_t seed, const WorldOptions& options)
     grant_ms_ = settings.grant_ms;
   }
   if (options.headers) settings.body_bytes_min = std::array<size_t, 4>{1, 3, 8, 20}[seed % 4];
+  if (options.long_strings) settings.fetched_string_bytes_max = 1;
   if (options.loops) settings.loops = kLoops;
   if (options.marks) settings.mark_ms = options.as_server ? options.mark_ms : 20 + seed % 5 * 50;
   if (options.sites && lease_ms_ != 0) lease_ms_ = Leases::kFarMsMax;  // as a server waits

@@ -116,6 +116,8 @@ struct WorldOptions {
   bool versions = false;
   // Records of a few bytes already have a header and a body.
   bool headers = false;
+  // Nodes avoid fetching strings of a few bytes already.
+  bool long_strings = false;
   // The nodes are in sites, which are cut off or die as a whole; clients mostly use LOCAL_QUORUM
   // (local_keys.h). Off, a seed's world is what it was without.
   bool sites = false;

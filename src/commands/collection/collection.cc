@@ -65,7 +65,7 @@ Collection::Sections Collection::Split(const ValueView* value) {
   if (value == nullptr) return {};
   ByteReader in(value->payload);
   CollectionHead::Decode(in);
-  Sections sections = {value->payload.substr(0, value->payload.size() - in.remaining())};
+  Sections sections = {value->payload.str().substr(0, value->payload.size() - in.remaining())};
   constexpr size_t kSectionsMax = kFirstTreeSection + kTreesMax * kSectionsOfTree;
   while (in.remaining() > 0 && sections.size() < kSectionsMax) sections.push_back(in.Bytes());
   const bool is_whole = sections.size() >= kFirstTreeSection &&

@@ -76,9 +76,14 @@ inline bool ExpectLength(size_t bytes, const Call& call, ReplyWriter& reply) {
   return false;
 }
 
+// REQUIRES: offset + count <= bytes.size()
+inline void ReplyRange(const BytesView& bytes, size_t offset, size_t count, ReplyWriter& reply) {
+  reply.Bulk(count, [&](std::string* out) { bytes.AppendTo(out, offset, count); });
+}
+
 inline void ReplyValue(const ValueView* value, ReplyWriter& reply) {
   if (value != nullptr) {
-    reply.Bulk(value->payload);
+    ReplyRange(value->payload, 0, value->payload.size(), reply);
   } else {
     reply.Nil();
   }

@@ -97,6 +97,11 @@ bool NeedsValue(const CommandRow& row, Args args, size_t i) {
   return (row.flags & kFlagNoValue) == 0 && (KeyUseOf(row, args, i) & kKeyOverwrite) == 0;
 }
 
+bool ReadsPartOfString(const CommandRow& row) {
+  return row.kind == RowKind::kRead && ((row.acl & kAclBitmap) != 0 || row.name == "getrange" ||
+                                        row.name == "substr" || row.name == "strlen");
+}
+
 void ReadKey(const CommandRow& row, const ValueView* value, Args args, const Call& call,
              ReplyWriter& reply) {
   const uint64_t misses = call.events == nullptr ? 0 : call.lookups->misses;

@@ -27,6 +27,9 @@ void ReadKey(const CommandRow& row, const ValueView* value, Args args, const Cal
 void RunOnKey(const CommandRow& row, Args args, Draft& draft, const Call& call, bool buries,
               ReplyWriter& reply);
 
+// Whether it is a read whose reply may be short however long the string is, such as GETBIT.
+bool ReadsPartOfString(const CommandRow& row);
+
 }  // namespace kindred
 
 #endif  // KINDRED_COMMAND_RUN_COMMAND_H_

@@ -30,7 +30,7 @@ void ReplyPayload(const Version& version, const Call& call, ReplyWriter& reply) 
   } else if (IsCollection(version.kind) || version.kind == Kind::kJson) {
     ReplyWithSibling(version, call.now_ms, reply);
   } else {
-    reply.Bulk(version.payload);
+    ReplyRange(version.payload, 0, version.payload.size(), reply);
   }
 }
 

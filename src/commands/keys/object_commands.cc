@@ -26,7 +26,7 @@ constexpr size_t kEmbeddedMax = 44;
 constexpr int64_t kSharedNumbers = 10000;
 constexpr int64_t kSharedReferences = std::numeric_limits<int32_t>::max();
 
-std::optional<int64_t> NumberIn(std::string_view payload) {
+std::optional<int64_t> NumberIn(const BytesView& payload) {
   return payload.size() <= kIntegerTextMax ? ParseInt64(payload) : std::nullopt;
 }
 

@@ -53,11 +53,13 @@ class ByteWriter {
     Varint(value.size());
     Raw(value);
   }
-  void Raw(std::string_view value) {
+  void Raw(std::string_view value) { WithRoomFor(value.size())->append(value); }
+  // The string, for a caller that appends so many bytes itself.
+  std::string* WithRoomFor(size_t bytes) {
     // The few bytes that follow very many are not to move all of them to a larger place.
     constexpr size_t kMany = 1 << 20, kFew = 4096;
-    if (value.size() >= kMany) out_->reserve(out_->size() + value.size() + kFew);
-    out_->append(value);
+    if (bytes >= kMany) out_->reserve(out_->size() + bytes + kFew);
+    return out_;
   }
 
  private:

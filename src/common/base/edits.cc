@@ -20,14 +20,20 @@ void AddEdit(size_t offset, std::string_view bytes, std::string* edits) {
   out.Bytes(bytes);
 }
 
-bool ApplyEdits(std::string_view edits, std::string* bytes, size_t from) {
-  size_t size = bytes->size();
+std::optional<size_t> EndOfEdits(std::string_view edits) {
+  size_t end = 0;
   for (ByteReader in(edits); in.remaining() > 0;) {
     const uint64_t offset = in.Varint();
-    size = std::max<size_t>(size, from + offset + in.Bytes().size());
-    if (!in.ok() || offset > kOffsetMax) return false;
+    end = std::max<size_t>(end, offset + in.Bytes().size());
+    if (!in.ok() || offset > kOffsetMax) return {};
   }
-  bytes->resize(size);
+  return end;
+}
+
+bool ApplyEdits(std::string_view edits, std::string* bytes, size_t from) {
+  const std::optional<size_t> end = EndOfEdits(edits);
+  if (!end.has_value()) return false;
+  bytes->resize(std::max(bytes->size(), from + *end));
   for (ByteReader in(edits); in.remaining() > 0;) {
     const uint64_t offset = in.Varint();
     std::ranges::copy(in.Bytes(), bytes->data() + from + offset);

@@ -15,6 +15,9 @@ namespace kindred {
 
 void AddEdit(size_t offset, std::string_view bytes, std::string* edits);
 
+// Where the farthest of them ends. Nothing: these are no edits.
+std::optional<size_t> EndOfEdits(std::string_view edits);
+
 // Offsets count from `from`. False: these are no edits, and nothing was changed.
 bool ApplyEdits(std::string_view edits, std::string* bytes, size_t from = 0);
 

@@ -37,12 +37,16 @@ void ReplyWriter::Error(std::string_view text) {
 void ReplyWriter::Integer(int64_t value) { Header(':', value); }
 
 void ReplyWriter::Bulk(std::string_view bytes) {
-  if (!Admit(bytes.size())) return;
+  Bulk(bytes.size(), [bytes](std::string* out) { out->append(bytes); });
+}
+
+void ReplyWriter::Bulk(size_t size, absl::FunctionRef<void(std::string*)> append) {
+  if (!Admit(size)) return;
   // All at once: a string that grows doubles, and a large value would do so for its line's end.
-  const size_t end = out_->size() + kHeaderBytesMax + bytes.size() + kLineEnd.size();
+  const size_t end = out_->size() + kHeaderBytesMax + size + kLineEnd.size();
   if (end > out_->capacity()) out_->reserve(end);
-  Header('$', static_cast<int64_t>(bytes.size()));
-  out_->append(bytes);
+  Header('$', static_cast<int64_t>(size));
+  append(out_);
   out_->append(kLineEnd);
 }
 

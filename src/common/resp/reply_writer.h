@@ -18,6 +18,8 @@
 #include <string>
 #include <string_view>
 
+#include "absl/functional/function_ref.h"
+
 namespace kindred {
 
 inline constexpr size_t kNoReplyLimit = SIZE_MAX;
@@ -34,6 +36,8 @@ class ReplyWriter {
   void Error(std::string_view text);
   void Integer(int64_t value);
   void Bulk(std::string_view bytes);
+  // Of so many bytes, which `append` adds to the string that it is given.
+  void Bulk(size_t size, absl::FunctionRef<void(std::string*)> append);
   void Nil();       // RESP2: a nil bulk string.
   void NilArray();  // RESP2: a nil array.
 

@@ -11,6 +11,7 @@
 #include "base/hash.h"
 #include "channels/change_feed.h"
 #include "channels/writer_tag.h"
+#include "coordinator/borrowed_strings.h"
 #include "coordinator/keyspace.h"
 #include "loop/waits.h"
 #include "request/internal_commands.h"
@@ -31,6 +32,8 @@ constexpr uint32_t kBackoffMsMax = 32;
 // After so many it discovers no key in its own copy, and takes a wrong page for damage.
 constexpr uint32_t kTrustsOwnCopyUntil = 8;
 constexpr uint32_t kWrongPagesMax = 16;
+// After its own copy has lacked the version of a long string so often, it fetches the value.
+constexpr uint32_t kFailedBorrowingsMax = 4;
 // A script that needs more runs to find its keys leaves that to dry runs
 // (coordinator/key_discovery.h). One that has begun to write gets more: while it was away others
 // would take the job that it has popped, and it would want other keys.
@@ -127,13 +130,20 @@ void TransactionRun::Ask(Part::Step step, std::vector<size_t> keys, Next next, c
     plan.each = work;
   if (step == Part::Step::kRead && jobs_.size() == 1 && jobs_.front().commands->is_segment)
     plan.bytes_max = kOptionalTransactionBytesMax;
+  std::shared_ptr<const BorrowedStrings> borrowed;
   if (step == Part::Step::kPrepare) {
     plan.when_durable = decision_.is_open();
     plan.describe = [this](size_t key, Share::Key* share) { Describe(key, share); };
   } else if (turn.view->peer_version() >= kOutlinesVersion) {
-    plan.describe = [this](size_t key, Share::Key* share) { share->detail = reads_.detail(key); };
+    const bool borrows = failed_borrowings_ < kFailedBorrowingsMax &&
+                         reads_.size() <= kOwnKeysMax && !jobs_.front().needs->is_slow;
+    borrowed = std::make_shared<const BorrowedStrings>(
+        parts_, reads_, borrows ? plan.keys : std::span<const size_t>(), turn);
+    plan.describe = [borrowed](size_t key, Share::Key* share) {
+      share->detail = borrowed->detail(key);
+    };
   }
-  auto hear = [self = shared_from_this(), step, next, bytes_max = plan.bytes_max](
+  auto hear = [self = shared_from_this(), step, next, borrowed, bytes_max = plan.bytes_max](
                   Votes&& votes, const Turn& then) {
     self->after_ = std::max(self->after_, votes.after);
     if (votes.bytes > bytes_max) return self->Fail(GaveWay(), then);
@@ -144,8 +154,12 @@ void TransactionRun::Ask(Part::Step step, std::vector<size_t> keys, Next next, c
       return was_final ? self->Fail(*votes.failure, then)
                        : self->OnFailure(*votes.failure, votes.failed_keys, then);
     }
-    votes.conflicts.empty() ? ((*self).*next)(std::move(votes), then)
-                            : self->OnConflict(votes.conflicts, then);
+    if (!votes.conflicts.empty()) return self->OnConflict(votes.conflicts, then);
+    std::vector<size_t> lacking;
+    for (auto& [key, record] : votes.records) {
+      if (borrowed != nullptr && !borrowed->Fill(key, &record, then)) lacking.push_back(key);
+    }
+    lacking.empty() ? ((*self).*next)(std::move(votes), then) : self->OnNotBorrowed(lacking, then);
   };
   std::make_shared<PartSender>(parts_.router, parts_.settings.rules, terms_, std::move(plan),
                                std::move(hear))
@@ -598,6 +612,17 @@ void TransactionRun::OnConflict(std::span<const size_t> keys, const Turn& turn) 
   // Others have got on, so the cluster works, and to wait for them is no reason to fail.
   if (restarts_ < Computation::kTriesMax) ExtendDeadline(&terms_.deadline_ms, turn);
   Dismiss(GivesWay, GaveWay(), turn);
+  Restart(turn);
+}
+
+// The own copy is behind or ahead of the primary's. If that happens again, a lock keeps the key
+// still.
+void TransactionRun::OnNotBorrowed(std::span<const size_t> keys, const Turn& turn) {
+  if (++failed_borrowings_ > 1) return OnConflict(keys, turn);
+  for (const size_t key : keys) {
+    if (!reads_.is_blind(key)) reads_.Forget(key);
+  }
+  ExtendDeadline(&terms_.deadline_ms, turn);
   Restart(turn);
 }
 

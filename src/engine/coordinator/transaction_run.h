@@ -102,6 +102,7 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
   bool DismissUnlocked(const Turn& turn);
   void RestartAfterFlush(const Turn& turn);
   void OnConflict(std::span<const size_t> keys, const Turn& turn);
+  void OnNotBorrowed(std::span<const size_t> keys, const Turn& turn);
   void OnFailure(const JobResult& result, std::span<const size_t> keys, const Turn& turn);
   void RestartWithMoreTime(const Turn& turn);
   void OnFull(std::span<const size_t> keys, const Turn& turn);
@@ -125,6 +126,7 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
   uint64_t asked_ms_ = 0;   // when the last step was sent
   uint64_t late_ms_ = 0;    // extra time, since an attempt has run out of it
   uint32_t failed_validations_ = 0;
+  uint32_t failed_borrowings_ = 0;
   uint32_t flushes_ = parts_.flushes.count();  // before its records were read
   absl::btree_set<ScriptWants::Key> dropped_;  // keys that earlier attempts have found
   uint64_t after_ = 0;                         // see JobResult

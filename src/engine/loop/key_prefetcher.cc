@@ -45,8 +45,9 @@ void KeyPrefetcher::FetchRecords(absl::FunctionRef<void(uint32_t vnode)> also) {
   for (size_t i = 0; i < count_; ++i) entries[i] = caches_[i]->FetchEntry(glances_[i]);
   for (size_t i = 0; i < count_; ++i) {
     if (entries[i] == nullptr || entries[i]->record.versions.empty()) continue;
-    const std::string& payload = entries[i]->record.versions.front().payload;
-    Prefetch(payload.data(), std::min(payload.size(), kPayloadBytesMax));
+    const SharedBytes& payload = entries[i]->record.versions.front().payload;
+    if (payload.edited() == nullptr)
+      Prefetch(payload.str().data(), std::min(payload.size(), kPayloadBytesMax));
   }
 }
 

@@ -28,6 +28,15 @@ bool TakesRoom(const Record& record) {
                              [](const Version& v) { return v.kind != Kind::kTombstone; });
 }
 
+Answered WithholdLongStrings(const Ask& ask, Answered answered) {
+  if (ask.string_bytes_max == 0) return answered;
+  Tell& tell = answered.message.Get<Tell>();
+  for (const Tell::Item& item : tell.items)
+    tell.withheld += StringBytesOf(item.record) > ask.string_bytes_max ? 1 : 0;
+  if (tell.withheld != 0) tell.items.clear();
+  return answered;
+}
+
 }  // namespace
 
 void Node::AnswerLink(LinkId link, Answered&& answered, const Turn& turn) {
@@ -65,7 +74,7 @@ void Node::OnAskMessage(Peer from, LinkId link, const Ask& ask, const Turn& turn
   if (!vnode.has_value()) return;
   if (ask.takes_leased && keys.size() == 1) {
     if (std::optional<Answered> leased = own_copy_.TellLeased(ask, *vnode, turn))
-      return AnswerLink(link, *std::move(leased), turn);
+      return AnswerLink(link, WithholdLongStrings(ask, *std::move(leased)), turn);
   }
   Stripe& stripe = shared_.stripes().OfVnode(*vnode);
   std::lock_guard lock(stripe.mutex());
@@ -86,7 +95,7 @@ void Node::OnAskMessage(Peer from, LinkId link, const Ask& ask, const Turn& turn
   tell.not_granted = ask.primary.has_value() && holder != *ask.primary &&
                      !Sabotaged(rules.grants) && !Sabotaged(rules.granters_base);
   if (ask.step) tell.step = step_joiner_.Tell(from, *vnode, turn);
-  AnswerLink(link, std::move(answered), turn);
+  AnswerLink(link, WithholdLongStrings(ask, std::move(answered)), turn);
 }
 
 // The answer takes our own link to the peer: together with what we ask of it.

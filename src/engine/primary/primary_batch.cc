@@ -51,6 +51,11 @@ void Primary::Gather(Work& work, const Turn& turn) {
     if (work.batch.size() == 1) {
       if (!work.replicas.IsMajority(turn.view->ReachableOf(work.replicas))) return false;
       bytes = BytesOf(*first, first->entries);
+      // A long string costs no more for being edited by further operations.
+      for (const CachedRecord* entry : first->entries) {
+        if (StringBytesOf(entry->record) >= SharedBytes::kEditedMin)
+          bytes -= entry->record.MemoryBytes();
+      }
     }
     // On one key only the last value travels.
     const size_t keys = work.base.size() + new_keys.size(), more = BytesOf(*next, new_keys);

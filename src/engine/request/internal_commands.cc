@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/edits.h"
 #include "base/number.h"
 #include "causal/collection_head.h"
 #include "collection/command_keys.h"
@@ -48,6 +49,8 @@ void TellRecord(const Record& record, Args args, const Call&, ReplyWriter& reply
 bool FitsValue(Change change, const ValueView* value) {
   if (change.what != Change::What::kDelta) return true;
   if (value == nullptr) return false;
+  if (value->kind == Kind::kString)
+    return change.kind == Kind::kString && EndOfEdits(change.bytes).has_value();
   Version version;
   version.kind = value->kind;
   if (!change.bytes.empty()) version.payload.Assign(value->payload);
@@ -81,7 +84,9 @@ Change ExpireNothing(const ValueView*, Args, const Call&, ReplyWriter& reply) {
 Change Decide(const ValueView* value, Args args, const Call& call, ReplyWriter& reply) {
   const uint64_t until_ms = DecideUntilMs(args[1]);
   const bool done = SaysDone(args[2]) && call.now_ms < until_ms;
-  const std::string_view stands = value != nullptr ? value->payload : done ? args[2] : "dropped";
+  const std::string_view stands = value != nullptr ? value->payload.str()
+                                  : done           ? args[2]
+                                                   : "dropped";
   reply.Bulk(stands);
   if (value != nullptr) return Change::None();
   return Change::Put({Kind::kString, ExpiryOfDecision(until_ms, done), std::string(stands)});
@@ -89,7 +94,7 @@ Change Decide(const ValueView* value, Args args, const Call& call, ReplyWriter& 
 
 Change Succeed(const ValueView* value, Args args, const Call&, ReplyWriter& reply) {
   const auto next = Topology::Decode(args[2]);
-  const std::string_view stored = value != nullptr ? value->payload : std::string_view();
+  const std::string_view stored = value != nullptr ? value->payload.str() : std::string_view();
   const auto stands = Topology::Decode(stored);
   if (!next.ok()) {
     reply.Error(kSyntax);

@@ -52,7 +52,7 @@ Change SwapRoster(const ValueView* value, Args args, const Call& call, ReplyWrit
     reply.Error(kSyntax);
     return Change::None();
   }
-  const RosterKeyValue stands = ReadRosterKey(value != nullptr ? value->payload : "");
+  const RosterKeyValue stands = ReadRosterKey(PayloadOf(value));
   // A clock that was far ahead does not make a reservation last.
   const bool is_reserved =
       call.now_ms < stands.until_ms && stands.until_ms <= call.now_ms + 2 * kRosterReservedMs;

@@ -50,6 +50,8 @@ struct Settings {
   uint64_t max_clock_drift_ms = 60000;
   // From this size on a record gets a header, once the upgrade is finalized; 0: none does.
   size_t body_bytes_min = 0;
+  // Reads and transactions avoid fetching a longer string from another node.
+  uint32_t fetched_string_bytes_max = 64u << 10;
   size_t page_bytes = 2048;                   // of collections (tree/tree.h)
   uint64_t loop_fuel_max = 65'536;            // of a command on collections (request/long_run.h)
   size_t unstaged_pages_max = 4096;           // of a copy (coordinator/staged_run.h)

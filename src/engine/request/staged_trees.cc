@@ -34,7 +34,7 @@ void Stage(std::span<const ValueView* const> values, Args args, const Call& call
 }
 
 Change Unstage(const ValueView* value, Args, const Call& call, ReplyWriter& reply) {
-  const std::string_view bytes = value == nullptr ? std::string_view() : value->payload;
+  const std::string_view bytes = value == nullptr ? std::string_view() : value->payload.str();
   const int64_t until_ms =
       ParseInt64(bytes.substr(std::min(bytes.size(), kAnchorPrefix.size()))).value_or(0);
   const bool stays = static_cast<uint64_t>(until_ms) > call.now_ms;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "command/run_command.h"
 #include "primary/worker_run.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
@@ -67,6 +68,15 @@ uint32_t ReplicasToMend(const ClusterView& view, uint32_t vnode, const ReplicaSe
   std::ranges::copy_if(view.ReachableOf(replicas), std::back_inserter(read),
                        [&](Peer peer) { return view.HasToFill(vnode) || !view.IsCutOff(peer); });
   return std::max(replicas.Count(read), 1u);
+}
+
+// The primary reads a majority of all replicas, so it cannot stand in for another level.
+bool SparesLongStrings(const Job& job, const ClusterView& view) {
+  const CommandRow& row = *job.commands->list.front().row;
+  const ReplicaSet& replicas = view.ReplicasOf(job.commands->vnode);
+  const Level& level = job.consistency.read;
+  return (ReadsPartOfString(row) || (row.flags & kFlagNoValue) != 0) && !level.IsLocal() &&
+         job.SiteToRead(view) == nullptr && level.Of(replicas.n()) == replicas.Majority();
 }
 
 // Another replica that has told the merged record; kSelf if there is none.
@@ -198,6 +208,7 @@ void KeyReader::Begin(Reading& reading, const Turn& turn) {
     if (site != nullptr) reading.read->set_local();
     if (leased) reading.read->set_takes_leased();
   }
+  if (SparesLongStrings(reading.job, *turn.view)) reading.read->set_spares_long_strings();
   const bool can_suffice = replicas.Suffice(turn.view->ReachableOf(replicas), need);
   if (can_suffice && reading.read->takes_leased() && AsksOne(turn)) {
     reading.awaits = Awaits::kQuorum;
@@ -233,7 +244,9 @@ void KeyReader::AskMore(Reading& reading, uint32_t count, const Turn& turn) {
 
 void KeyReader::OnTell(Peer from, Tell&& tell, const Turn& turn) {
   Reading* reading = readings_.Find(JobIds::OfQuestion(tell.id));
-  if (reading == nullptr || tell.id != reading->question() || tell.items.size() != 1) return;
+  if (reading == nullptr || tell.id != reading->question()) return;
+  if (tell.withheld != 0 && reading->awaits == Awaits::kQuorum) return AskPrimary(*reading, turn);
+  if (tell.items.size() != 1) return;
   if (reading->awaits != Awaits::kQuorum && reading->awaits != Awaits::kHints) return;
   const Tell::Item& item = tell.items.front();
   if (!item.same && !parts_.clock.HearRecord(item.record, turn.now_ms)) return;

@@ -5,6 +5,9 @@
 // A node that is no replica of the key needs only one that holds a lease. It asks just one as long
 // as such answers come, and otherwise a majority at once.
 //
+// A read that does not need all of a long string does not fetch it. Unless this node has the same
+// version as the others, the primary runs the read.
+//
 // Owned by its loop.
 #ifndef KINDRED_ROUTING_KEY_READER_H_
 #define KINDRED_ROUTING_KEY_READER_H_

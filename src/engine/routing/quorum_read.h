@@ -64,6 +64,8 @@ class QuorumRead {
   // A replica whose lease covers the key may answer for a majority (Tell::is_leased).
   void set_takes_leased() { takes_leased_ = true; }
   bool takes_leased() const { return takes_leased_; }
+  // Replicas withhold a record with a long string (Tell::withheld).
+  void set_spares_long_strings() { spares_long_strings_ = true; }
   bool is_local() const { return is_local_; }
 
   ReadTally& tally() { return tally_; }
@@ -90,6 +92,7 @@ class QuorumRead {
   bool is_own_only_ = false;
   bool is_local_ = false;
   bool takes_leased_ = false;
+  bool spares_long_strings_ = false;
   ReadTally tally_;
   PeerList asked_;
   uint64_t asked_ms_ = 0;

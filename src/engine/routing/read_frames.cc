@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "command/run_command.h"
 #include "message/frame_entries.h"
 #include "request/locate.h"
 #include "routing/own_copy.h"
@@ -19,7 +20,8 @@ std::optional<Peer> ReadFrames::ReplicaFor(const Request& request, const Turn& t
       view.topology().is_moving())
     return {};
   if (!parts_.own_copy.MayBeLeased(row, *request.consistency, turn) ||
-      (row.flags & kFlagNoTouch) != 0 || row.db_of_key != nullptr || !IsSmallCommand(request.args))
+      (row.flags & kFlagNoTouch) != 0 || row.db_of_key != nullptr || ReadsPartOfString(row) ||
+      !IsSmallCommand(request.args))
     return {};
   const uint32_t vnode =
       LocateKey(view.topology(), request.args[KeysOf(row, request.args).first], request.db, &key_);

@@ -30,7 +30,7 @@ CollectionHead CollectionHead::Decode(ByteReader& in) {
   return head;
 }
 
-CollectionHead CollectionHead::Of(Kind kind, std::string_view payload) {
+CollectionHead CollectionHead::Of(Kind kind, const BytesView& payload) {
   if (!IsCollection(kind)) return {};
   ByteReader in(payload);
   return Decode(in);
@@ -41,7 +41,7 @@ uint64_t AncestorOf(const Version& version) {
                                                            : 0;
 }
 
-bool HasDetachedPages(Kind kind, std::string_view payload) {
+bool HasDetachedPages(Kind kind, const BytesView& payload) {
   if (kind != Kind::kList && kind != Kind::kStream) return false;
   ByteReader in(payload);
   CollectionHead::Decode(in);
@@ -49,7 +49,7 @@ bool HasDetachedPages(Kind kind, std::string_view payload) {
 }
 
 // Behind the head come two sections, and three for each tree (collection/collection.h).
-bool NeedsFormat5(Kind kind, std::string_view payload) {
+bool NeedsFormat5(Kind kind, const BytesView& payload) {
   if (kind != Kind::kStream) return kind == Kind::kJson || kind == Kind::kBloom;
   ByteReader in(payload);
   CollectionHead::Decode(in);

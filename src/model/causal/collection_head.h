@@ -12,9 +12,9 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <string_view>
 
 #include "base/bytes.h"
+#include "causal/bytes_view.h"
 #include "causal/dot.h"
 #include "causal/version.h"
 
@@ -36,20 +36,22 @@ struct CollectionHead {
   void Encode(ByteWriter& out) const;
   static CollectionHead Decode(ByteReader& in);
   // An empty one for what is no collection.
-  static CollectionHead Of(Kind kind, std::string_view payload);
-  static CollectionHead Of(const Version& version) { return Of(version.kind, version.payload); }
+  static CollectionHead Of(Kind kind, const BytesView& payload);
+  static CollectionHead Of(const Version& version) {
+    return IsCollection(version.kind) ? Of(version.kind, version.payload) : CollectionHead();
+  }
 };
 
 // 0: it is no edit. A guarded write that keeps an edit's bytes, such as EXPIRE, makes none.
 uint64_t AncestorOf(const Version& version);
 
 // It is a list or a stream whose trimmed pages are not all deleted yet (tree/detached.h).
-bool HasDetachedPages(Kind kind, std::string_view payload);
+bool HasDetachedPages(Kind kind, const BytesView& payload);
 
 // The trees that a collection may have before format 5 (store/keys.h).
 inline constexpr size_t kTreesOfFormat4 = 8;
 // It is a JSON document, a Bloom filter, or a stream with more trees than that.
-bool NeedsFormat5(Kind kind, std::string_view payload);
+bool NeedsFormat5(Kind kind, const BytesView& payload);
 
 }  // namespace kindred
 

@@ -147,12 +147,20 @@ bool BuryExpired(Record* record, uint64_t now_ms) {
   return changed;
 }
 
+size_t StringBytesOf(const Record& record) {
+  size_t bytes = 0;
+  for (const Version& version : record.versions) {
+    if (version.kind == Kind::kString) bytes += version.payload.size();
+  }
+  return bytes;
+}
+
 size_t Record::MemoryBytes() const {
   const size_t inside = std::string().capacity();  // payloads up to this length lie in the object
   size_t bytes = sizeof(Record) + context.HeapBytes();
   if (versions.capacity() > 1) bytes += versions.capacity() * sizeof(Version);
   for (const Version& version : versions) {
-    const size_t capacity = version.payload.str().capacity();
+    const size_t capacity = version.payload.capacity();
     if (capacity > inside) bytes += capacity + 1;
   }
   return bytes;

@@ -91,6 +91,9 @@ Record Settled(const Record& record);
 // Turns expired versions into tombstones of the same dot. True if anything changed.
 bool BuryExpired(Record* record, uint64_t now_ms);
 
+// The sizes of those versions that are strings, together.
+size_t StringBytesOf(const Record& record);
+
 }  // namespace kindred
 
 #endif  // KINDRED_CAUSAL_RECORD_H_

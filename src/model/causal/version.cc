@@ -36,7 +36,7 @@ void Version::EncodeBody(ByteWriter& out) const {
   out.U8(flags);
   if (expires_ms != kNever) out.U64(expires_ms);
   if (written != 0) out.U64(written);
-  if (!is_tombstone) out.Bytes(payload);
+  if (!is_tombstone) payload.Encode(out);
 }
 
 bool Version::DecodeBody(ByteReader& in, Version* out) {

@@ -8,8 +8,8 @@
 #include <string>
 
 #include "base/bytes.h"
-#include "base/shared_bytes.h"
 #include "causal/dot.h"
+#include "causal/shared_bytes.h"
 
 namespace kindred {
 

@@ -56,6 +56,10 @@ bool Change::Complete(const Version* newest) {
   if (newest == nullptr || newest->kind != kind) return false;
   if (bytes.empty()) {
     bytes = newest->payload;
+  } else if (kind == Kind::kString) {
+    SharedBytes value = newest->payload;
+    if (!value.Edit(bytes)) return false;
+    bytes = std::move(value);
   } else {
     std::string value = CopyFor(bytes, newest->payload);
     if (!Operate(kind, bytes, &value)) return false;
@@ -71,7 +75,7 @@ void Change::Encode(ByteWriter& out) const {
   if (what != What::kPut && what != What::kDelta) return;
   out.U8(static_cast<uint8_t>(kind));
   out.U64(expires_ms);
-  out.Bytes(bytes);
+  bytes.Encode(out);
 }
 
 bool Change::Decode(ByteReader& in, Change* out) {
@@ -99,19 +103,25 @@ Change ChangeOf(const Version& version) {
 
 const ValueView* Draft::value() {
   if (!exists_) return nullptr;
-  if (change_.what == Change::What::kPut) {
-    view_ = {change_.kind, change_.expires_ms, change_.bytes};
+  view_.kind = changed() ? change_.kind : base_->kind;
+  view_.expires_ms = changed() ? change_.expires_ms : base_->expires_ms;
+  if (change_.what == Change::What::kPut || change_.bytes.empty()) {
+    view_.payload.Show(change_.what == Change::What::kPut ? change_.bytes : base_->payload);
     return &view_;
   }
-  view_ = ViewOf(*base_);
-  if (changed()) view_.expires_ms = change_.expires_ms;
-  const std::string_view operations = change_.bytes;
-  if (operations.empty()) return &view_;
-  if (operated_ == 0) changed_ = CopyFor(operations, base_->payload);
-  const bool fits = Operate(change_.kind, operations.substr(operated_), &changed_);
-  CHECK(fits);
-  operated_ = operations.size();
-  view_.payload = changed_;
+  const std::string_view operations = std::string_view(change_.bytes).substr(operated_);
+  if (change_.kind == Kind::kString) {
+    if (operated_ == 0) edited_ = base_->payload;
+    const bool fits = operations.empty() || edited_.Edit(operations);
+    CHECK(fits);
+    view_.payload.Show(edited_);
+  } else {
+    if (operated_ == 0) changed_ = CopyFor(operations, base_->payload);
+    const bool fits = Operate(change_.kind, operations, &changed_);
+    CHECK(fits);
+    view_.payload = changed_;
+  }
+  operated_ += operations.size();
   return &view_;
 }
 

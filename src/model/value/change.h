@@ -74,7 +74,7 @@ class Draft {
   void Take(Change next, bool buries = false);
   bool changed() const { return change_.what != Change::What::kNone; }
   // Of all that was taken.
-  size_t change_bytes() const { return std::string_view(change_.bytes).size() + page_bytes_; }
+  size_t change_bytes() const { return change_.bytes.size() + page_bytes_; }
   Change TakeChange() { return std::move(change_); }
 
   // Its siblings could not be merged into it, so that a change of its elements would drop theirs.
@@ -96,6 +96,7 @@ class Draft {
   Change change_;
   // The base's bytes after so much of the operations. Made only if somebody looks.
   std::string changed_;
+  SharedBytes edited_;  // in its place, for a string
   size_t operated_ = 0;
   ValueView view_;
   PageChanges pages_;

@@ -17,8 +17,8 @@
 #include <string_view>
 
 #include "base/random.h"
-#include "base/shared_bytes.h"
 #include "causal/dot.h"
+#include "causal/shared_bytes.h"
 
 namespace kindred {
 

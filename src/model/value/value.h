@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "causal/bytes_view.h"
 #include "causal/version.h"
 
 namespace kindred {
@@ -21,7 +22,7 @@ inline constexpr uint8_t kOwnDatabase = kDatabases;
 struct ValueView {
   Kind kind = Kind::kString;
   uint64_t expires_ms = kNever;  // absolute
-  std::string_view payload;
+  BytesView payload;
 };
 
 // A value to be written.
@@ -33,6 +34,11 @@ struct Value {
 
 inline ValueView ViewOf(const Version& version) {
   return {version.kind, version.expires_ms, version.payload};
+}
+
+// A key that does not exist has no bytes.
+inline BytesView PayloadOf(const ValueView* value) {
+  return value != nullptr ? value->payload : BytesView();
 }
 
 }  // namespace kindred

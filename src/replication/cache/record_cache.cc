@@ -207,8 +207,9 @@ void RecordCache::FetchToPack() const {
     if (entry->used) continue;
     table_.Fetch(Hash32(entry->key()));
     if (entry->record.versions.empty()) continue;
-    const std::string& payload = entry->record.versions.front().payload;
-    Prefetch(payload.data(), std::min<size_t>(payload.size(), 128));
+    const SharedBytes& payload = entry->record.versions.front().payload;
+    if (payload.edited() == nullptr)
+      Prefetch(payload.str().data(), std::min<size_t>(payload.size(), 128));
   }
 }
 

@@ -267,11 +267,15 @@ void Fields(auto& io, Is<HistoryTell> auto& tell) {
 
 bool HasExtension(const auto&) { return false; }
 
-inline bool HasExtension(const Ask& ask) { return ask.takes_leased; }
-void Extension(auto& io, Is<Ask> auto& ask) { io.Flag("takes-leased", ask.takes_leased); }
+inline bool HasExtension(const Ask& ask) { return ask.takes_leased || ask.string_bytes_max != 0; }
+void Extension(auto& io, Is<Ask> auto& ask) {
+  io.FlagAndCount("takes-leased", ask.takes_leased, "string-bytes-max", ask.string_bytes_max);
+}
 
-inline bool HasExtension(const Tell& tell) { return tell.is_leased; }
-void Extension(auto& io, Is<Tell> auto& tell) { io.Flag("leased", tell.is_leased); }
+inline bool HasExtension(const Tell& tell) { return tell.is_leased || tell.withheld != 0; }
+void Extension(auto& io, Is<Tell> auto& tell) {
+  io.FlagAndCount("leased", tell.is_leased, "withheld", tell.withheld);
+}
 
 inline bool HasExtension(const Guarded& guarded) { return !guarded.history.empty(); }
 void Extension(auto& io, Is<Guarded> auto& guarded) { io.Blob("history", guarded.history); }

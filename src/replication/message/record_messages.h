@@ -81,6 +81,8 @@ struct Guarded {
 
 // Asks a replica for records as they are at one moment.
 struct Ask {
+  static constexpr uint8_t kWithholdingVersion = 31;  // of the peer protocol
+
   struct Item {
     std::string key;
     std::optional<uint64_t> digest = {};  // the record is sent only if it differs
@@ -91,7 +93,8 @@ struct Ask {
   std::optional<uint64_t> primary = {};  // the actor who asks, as the keys' primary
   bool hints = false;                    // whom it asks may be none, and is to tell its hints, too
   uint64_t of_epoch = 0;
-  bool takes_leased = false;  // extension: the asker has no copy of the only key
+  bool takes_leased = false;      // extension: the asker has no copy of the only key
+  uint32_t string_bytes_max = 0;  // extension: see Tell::withheld; 0: no limit
 };
 // What makes a record that is the same here and there stay in step.
 struct Step {
@@ -116,6 +119,8 @@ struct Tell {
   // whether they are decided. Large ones are outlines (replica/undecided_groups.h), as in Nack.
   std::vector<Guarded> undecided = {};
   bool is_leased = false;  // extension: the teller's lease covers it, so nobody else need be asked
+  // Extension: so many records had longer strings than the asker wanted. Then there are no items.
+  uint32_t withheld = 0;
 };
 
 // Asks another replica for a lease: the right to answer records that are in step with it.

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/edits.h"
 #include "base/splices.h"
 #include "store/patch.h"
 
@@ -82,7 +81,7 @@ std::optional<std::string> PatchBetween(const Record& before, const Record& afte
   if (after.versions.front().kind == Kind::kJson) return PatchOfDocument(before, after);
   const SharedBytes& value = after.versions.front().payload;
   const auto edits =
-      EditsBetween(before.versions.front().payload, value, value.size() / kEditedDivisor);
+      value.EditsSince(before.versions.front().payload, value.size() / kEditedDivisor);
   if (!edits.has_value() || IsWholeDue(after, edits->size())) return {};
   return MakePatch(HeadOf(before), HeadOf(after), *edits);
 }

@@ -18,8 +18,8 @@ bool IsLargeGroup(const Guarded& group) {
   if (group.items.size() > kSmallGroupKeysMax) return true;
   size_t bytes = 0;
   for (const Guarded::Item& item : group.items) {
-    bytes += std::string_view(item.change.bytes).size();
-    for (const Version& sibling : item.kept) bytes += std::string_view(sibling.payload).size();
+    bytes += item.change.bytes.size();
+    for (const Version& sibling : item.kept) bytes += sibling.payload.size();
   }
   return bytes > kSmallGroupBytesMax;
 }

@@ -1,5 +1,7 @@
 #include "rocks/patch_merger.h"
 
+#include <utility>
+
 #include "store/patch.h"
 
 namespace kindred {
@@ -10,9 +12,9 @@ class PatchMerger : public rocksdb::MergeOperator {
   const char* Name() const override { return "kindred.PatchMerger"; }
 
   bool FullMergeV2(const MergeOperationInput& in, MergeOperationOutput* out) const override {
-    out->new_value = in.existing_value != nullptr ? in.existing_value->ToStringView() : "";
-    for (const rocksdb::Slice& patch : in.operand_list)
-      ApplyPatch(patch.ToStringView(), &out->new_value);
+    PatchedValue value(in.existing_value != nullptr ? in.existing_value->ToString() : "");
+    for (const rocksdb::Slice& patch : in.operand_list) value.Apply(patch.ToStringView());
+    out->new_value = std::move(value).Finish();
     return true;
   }
 };

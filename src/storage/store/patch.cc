@@ -1,5 +1,7 @@
 #include "store/patch.h"
 
+#include <utility>
+
 #include "base/bytes.h"
 #include "base/edits.h"
 #include "base/splices.h"
@@ -36,14 +38,27 @@ bool MayBePatch(std::string_view bytes) {
 }
 
 bool ApplyPatch(std::string_view patch, std::string* value) {
+  PatchedValue patched(std::move(*value));
+  const bool fits = patched.Apply(patch);
+  *value = std::move(patched).Finish();
+  return fits;
+}
+
+PatchedValue::PatchedValue(std::string value) : bytes_(std::move(value)) {}
+
+bool PatchedValue::Apply(std::string_view patch) {
   if (!MayBePatch(patch)) return false;
   ByteReader in(patch.substr(1));
   const std::string_view old_head = in.Bytes(), new_head = in.Bytes();
-  if (!in.ok() || !value->starts_with(old_head)) return false;
+  if (!in.ok() || !std::string_view(bytes_).substr(begin_).starts_with(old_head)) return false;
+  const size_t head_end = begin_ + old_head.size();
   const auto apply = patch.front() == kEditing ? ApplyEdits : ApplySplices;
-  if (!apply(in.Raw(in.remaining()), value, old_head.size())) return false;
-  value->replace(0, old_head.size(), new_head);
+  if (!apply(in.Raw(in.remaining()), &bytes_, head_end)) return false;
+  begin_ = head_end > new_head.size() ? head_end - new_head.size() : 0;
+  bytes_.replace(begin_, head_end - begin_, new_head);
   return true;
 }
+
+std::string PatchedValue::Finish() && { return std::move(bytes_.erase(0, begin_)); }
 
 }  // namespace kindred

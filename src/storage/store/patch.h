@@ -25,6 +25,20 @@ bool MayBePatch(std::string_view bytes);
 // False: it was made for another value, which stays as it is.
 bool ApplyPatch(std::string_view patch, std::string* value);
 
+// A value to which many patches are applied. A head of another length, as when a key gets or loses
+// its expiry, does not move the bytes behind it each time.
+class PatchedValue {
+ public:
+  explicit PatchedValue(std::string value);
+
+  bool Apply(std::string_view patch);  // as ApplyPatch
+  std::string Finish() &&;
+
+ private:
+  std::string bytes_;
+  size_t begin_ = 0;  // of the value in `bytes_`
+};
+
 }  // namespace kindred
 
 #endif  // KINDRED_STORE_PATCH_H_

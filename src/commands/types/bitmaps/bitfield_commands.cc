@@ -2,6 +2,8 @@
 #include <string>
 #include <vector>
 
+#include "absl/container/btree_map.h"
+#include "base/edits.h"
 #include "bitmaps/bitfield.h"
 #include "bitmaps/bitmap_families.h"
 #include "bitmaps/bits.h"
@@ -13,19 +15,42 @@ namespace {
 
 using Subcommand = FieldOperation::What;
 
+// What a command has written so far, by offset.
+using WrittenBytes = absl::btree_map<size_t, char>;
+
 // A set answers what was there, an increment what is there now.
-void Run(const FieldOperation& operation, std::string* payload, ReplyWriter& reply) {
+void Run(const FieldOperation& operation, const BytesView& old, WrittenBytes* written,
+         ReplyWriter& reply) {
   const FieldType type = operation.type;
-  const uint64_t old_bits = ReadField(*payload, operation.offset, type.width);
+  const size_t first = operation.offset / 8;
+  std::string bytes;
+  for (size_t at = first; at <= operation.LastBit() / 8; ++at) {
+    const auto found = written->find(at);
+    bytes.push_back(found != written->end() ? found->second : old.ByteAt(at));
+  }
+  const uint64_t old_bits = ReadField(bytes, operation.offset % 8, type.width);
+  if (operation.what == Subcommand::kGet) return reply.Integer(NumberOf(type, old_bits));
   const auto next_bits = NextBits(operation, old_bits);
   if (!next_bits) return reply.Nil();
-  WriteField(payload, operation.offset, type.width, *next_bits);
+  WriteField(&bytes, operation.offset % 8, type.width, *next_bits);
+  for (size_t i = 0; i < bytes.size(); ++i) (*written)[first + i] = bytes[i];
   reply.Integer(NumberOf(type, operation.what == Subcommand::kSet ? old_bits : *next_bits));
 }
 
-void GetField(const FieldOperation& operation, std::string_view payload, ReplyWriter& reply) {
-  const uint64_t bits = ReadField(payload, operation.offset, operation.type.width);
-  reply.Integer(NumberOf(operation.type, bits));
+// One edit for each run of adjacent bytes that changes the string.
+std::string EditsOf(const WrittenBytes& written, const BytesView& old) {
+  std::string edits;
+  for (auto each = written.begin(); each != written.end();) {
+    const size_t first = each->first;
+    std::string run;
+    bool changes = false;
+    for (; each != written.end() && each->first == first + run.size(); ++each) {
+      run.push_back(each->second);
+      changes = changes || each->first >= old.size() || old.ByteAt(each->first) != each->second;
+    }
+    if (changes) AddEdit(first, run, &edits);
+  }
+  return edits;
 }
 
 void ReplyGets(const ValueView* value, const std::vector<FieldOperation>& operations,
@@ -33,9 +58,8 @@ void ReplyGets(const ValueView* value, const std::vector<FieldOperation>& operat
   CountLookup(value, call);
   if (!ExpectString(value, reply)) return;
   reply.Array(operations.size());
-  for (const FieldOperation& operation : operations) {
-    GetField(operation, value != nullptr ? value->payload : std::string_view(), reply);
-  }
+  WrittenBytes none;
+  for (const FieldOperation& operation : operations) Run(operation, PayloadOf(value), &none, reply);
 }
 
 Change Bitfield(const ValueView* value, Args args, const Call& call, ReplyWriter& reply) {
@@ -51,21 +75,14 @@ Change Bitfield(const ValueView* value, Args args, const Call& call, ReplyWriter
     return Change::None();
   }
   if (!ExpectString(value, reply) || !ExpectLength(bytes, call, reply)) return Change::None();
-  const ValueView old = value != nullptr ? *value : ValueView{};
-  Value next = {Kind::kString, old.expires_ms, {}};
-  next.payload.reserve(std::max(bytes, old.payload.size()));
-  next.payload = old.payload;
-  // Also where all writes fail in the end.
-  if (next.payload.size() < bytes) next.payload.resize(bytes);
+  const BytesView old = PayloadOf(value);
+  WrittenBytes written;
+  // It grows also where all writes fail in the end.
+  if (old.size() < bytes) written[bytes - 1] = '\0';
   reply.Array(operations.size());
-  for (const FieldOperation& operation : operations) {
-    if (operation.what == Subcommand::kGet) {
-      GetField(operation, next.payload, reply);
-    } else {
-      Run(operation, &next.payload, reply);
-    }
-  }
-  return EditString(old, std::move(next));
+  for (const FieldOperation& operation : operations) Run(operation, old, &written, reply);
+  std::string edits = EditsOf(written, old);
+  return edits.empty() ? Change::None() : EditString(value, std::move(edits));
 }
 
 void BitfieldRo(const ValueView* value, Args args, const Call& call, ReplyWriter& reply) {

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <string>
 
 #include "bitmaps/bitmap_families.h"
@@ -20,8 +21,17 @@ bool ExpectBitOffset(std::string_view text, const Call& call, uint64_t* offset,
   return false;
 }
 
-std::string_view PayloadOf(const ValueView* value) {
-  return value != nullptr ? value->payload : std::string_view();
+// Calls `visit` with each piece of a range of bits, the bits of the piece that are in the range,
+// and the number of bits before the piece, until it returns false.
+void ForPieces(const BytesView& bytes, IndexRange range, const auto& visit) {
+  while (range.first <= range.last) {
+    const std::string_view piece = bytes.PieceAt(range.first / 8);
+    const uint64_t before = range.first / 8 * 8, bits = uint64_t{piece.size()} * 8;
+    if (!visit(piece, IndexRange{range.first - before, std::min(range.last - before, bits - 1)},
+               before))
+      return;
+    range.first = before + bits;
+  }
 }
 
 Change Setbit(const ValueView* value, Args args, const Call& call, ReplyWriter& reply) {
@@ -33,14 +43,13 @@ Change Setbit(const ValueView* value, Args args, const Call& call, ReplyWriter& 
   }
   if (!ExpectString(value, reply)) return Change::None();
   const bool on = args[3] == "1";
-  const std::string_view old = PayloadOf(value);
-  const bool was_on = BitAt(old, offset);
+  const BytesView old = PayloadOf(value);
+  std::string byte(1, old.ByteAt(offset / 8));
+  const bool was_on = BitAt(byte, offset % 8);
   reply.Integer(was_on);
-  const size_t bytes = offset / 8 + 1;
-  if (was_on == on && bytes <= old.size()) return Change::None();
-  std::string byte(1, bytes <= old.size() ? old[bytes - 1] : '\0');
+  if (was_on == on && offset / 8 < old.size()) return Change::None();
   WriteField(&byte, offset % 8, 1, on);
-  return EditString(value, bytes - 1, byte);
+  return EditString(value, offset / 8, byte);
 }
 
 void Getbit(const ValueView* value, Args args, const Call& call, ReplyWriter& reply) {
@@ -48,7 +57,8 @@ void Getbit(const ValueView* value, Args args, const Call& call, ReplyWriter& re
   if (!ExpectBitOffset(args[2], call, &offset, reply)) return;
   CountLookup(value, call);
   if (!ExpectString(value, reply)) return;
-  reply.Integer(BitAt(PayloadOf(value), offset));
+  const char byte = PayloadOf(value).ByteAt(offset / 8);
+  reply.Integer(BitAt({&byte, 1}, offset % 8));
 }
 
 bool ExpectUnit(std::string_view word, bool* in_bits, ReplyWriter& reply) {
@@ -77,10 +87,15 @@ void Bitcount(const ValueView* value, Args args, const Call& call, ReplyWriter& 
   }
   CountLookup(value, call);
   if (!ExpectString(value, reply)) return;
-  const std::string_view payload = PayloadOf(value);
+  const BytesView payload = PayloadOf(value);
   const auto range = BitsOf(start, end, in_bits, payload.size());
-  const bool empty = !range || IsBackward(start, end);
-  reply.Integer(empty ? 0 : static_cast<int64_t>(CountBits(payload, *range)));
+  if (!range || IsBackward(start, end)) return reply.Integer(0);
+  uint64_t count = 0;
+  ForPieces(payload, *range, [&count](std::string_view piece, IndexRange bits, uint64_t) {
+    count += CountBits(piece, bits);
+    return true;
+  });
+  reply.Integer(static_cast<int64_t>(count));
 }
 
 void Bitpos(const ValueView* value, Args args, const Call& call, ReplyWriter& reply) {
@@ -100,9 +115,12 @@ void Bitpos(const ValueView* value, Args args, const Call& call, ReplyWriter& re
   if (value == nullptr) return reply.Integer(bit == 1 ? -1 : 0);
   const auto range = BitsOf(start, end, in_bits, value->payload.size());
   if (!range) return reply.Integer(-1);
-  if (const auto found = FindBit(value->payload, bit == 1, *range)) {
-    return reply.Integer(static_cast<int64_t>(*found));
-  }
+  std::optional<uint64_t> found;
+  ForPieces(value->payload, *range, [&](std::string_view piece, IndexRange bits, uint64_t before) {
+    if (const auto within = FindBit(piece, bit == 1, bits)) found = before + *within;
+    return !found.has_value();
+  });
+  if (found.has_value()) return reply.Integer(static_cast<int64_t>(*found));
   // Without an end the string goes on in zeros.
   const bool goes_on = bit == 0 && args.size() < 5;
   reply.Integer(goes_on ? static_cast<int64_t>(range->last + 1) : -1);

@@ -106,7 +106,7 @@ void Bitop(std::span<const ValueView* const> values, Args args, const Call& call
   for (const ValueView* operand : values.subspan(1)) {
     CountLookup(operand, call);
     if (!ExpectString(operand, reply)) return;
-    operands.push_back(operand != nullptr ? operand->payload : std::string_view());
+    operands.push_back(operand != nullptr ? operand->payload.str() : std::string_view());
     bytes = std::max(bytes, operands.back().size());
   }
   std::string result = Evaluate(*OperationOf(args[1]), operands, bytes);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "base/edits.h"
 
 namespace kindred {
@@ -12,6 +13,15 @@ constexpr size_t kDeltaBytesMin = 256;
 
 }  // namespace
 
+Change EditString(const ValueView* value, std::string edits) {
+  const ValueView old = value != nullptr ? *value : ValueView{};
+  if (old.payload.size() >= kDeltaBytesMin) return Change::Elements(old, std::move(edits));
+  std::string next(old.payload);
+  const bool fits = ApplyEdits(edits, &next);
+  CHECK(fits);
+  return Change::Put({Kind::kString, old.expires_ms, std::move(next)});
+}
+
 Change EditString(const ValueView* value, size_t offset, std::string_view bytes) {
   const ValueView old = value != nullptr ? *value : ValueView{};
   if (old.payload.size() >= kDeltaBytesMin) {
@@ -20,7 +30,7 @@ Change EditString(const ValueView* value, size_t offset, std::string_view bytes)
     return Change::Elements(old, std::move(edits));
   }
   std::string next(std::max(old.payload.size(), offset + bytes.size()), '\0');
-  std::ranges::copy(old.payload, next.data());
+  std::ranges::copy(old.payload.str(), next.data());
   std::ranges::copy(bytes, next.data() + offset);
   return Change::Put({Kind::kString, old.expires_ms, std::move(next)});
 }

@@ -12,6 +12,8 @@ namespace kindred {
 
 // Writes `bytes` there. A key that does not exist has the empty string.
 Change EditString(const ValueView* value, size_t offset, std::string_view bytes);
+// The same in several places (base/edits.h).
+Change EditString(const ValueView* value, std::string edits);
 // The string becomes `next`, which may be the same.
 Change EditString(const ValueView& old, Value next);
 

@@ -35,12 +35,12 @@ void Getrange(const ValueView* value, Args args, const Call& call, ReplyWriter& 
   if (!ExpectInteger(args[2], &start, reply) || !ExpectInteger(args[3], &end, reply)) return;
   CountLookup(value, call);
   if (!ExpectString(value, reply)) return;
-  const std::string_view payload = value != nullptr ? value->payload : std::string_view();
+  const BytesView payload = PayloadOf(value);
   const auto range = ResolveRange(start, end, payload.size());
   if (!range || IsBackward(start, end)) {
     reply.Bulk("");
   } else {
-    reply.Bulk(payload.substr(range->first, range->Count()));
+    ReplyRange(payload, range->first, range->Count(), reply);
   }
 }
 

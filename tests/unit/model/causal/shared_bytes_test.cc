@@ -1,4 +1,4 @@
-#include "base/shared_bytes.h"
+#include "causal/shared_bytes.h"
 
 #include <gtest/gtest.h>
 
