@@ -14,6 +14,7 @@
 #include "base/hex.h"
 #include "base/quorum_warning.h"
 #include "base/random.h"
+#include "command/redis_version.h"
 #include "disk/successor.h"
 #include "fmt/format.h"
 #include "http/http_port.h"
@@ -128,7 +129,9 @@ ServerProcess::ServerProcess(const Config& config, const ProcessIdentity& identi
         // The log tells what has come of it.
         static_cast<void>(server_->ReloadTls());
       }),
-      began_us_(SteadyClockUs()) {}
+      began_us_(SteadyClockUs()) {
+  SetReportedRedisVersion(config.GetText("redis-version"));
+}
 
 // The commit thread tells the loops, so it has to end first.
 ServerProcess::~ServerProcess() {
@@ -440,8 +443,11 @@ void ServerProcess::RedirectClusterClients() {
 
 // Subscribers hear of a new master also when no client asks for it.
 void ServerProcess::UpdateSentinel() {
-  if (server_->ports().sentinel == 0) return;
-  server_->sentinel().Update(*shared_->cluster().view(), SteadyTimeMs());
+  if (!server_->replica_roles().needs_updates()) return;
+  const auto view = shared_->cluster().view();
+  const uint64_t now_ms = SteadyTimeMs();
+  Sentinel& sentinel = server_->sentinel();
+  server_->replica_roles().Update(sentinel.OwnRole(*view, sentinel.Update(*view, now_ms)), now_ms);
 }
 
 void ServerProcess::ShareMemory() {

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "command/redis_version.h"
 #include "lua/api.h"
 #include "script/lua_values.h"
 #include "script/script_host.h"
@@ -190,7 +191,7 @@ constexpr Number kLevels[] = {{"LOG_DEBUG", kDebug},
                               {"LOG_VERBOSE", kVerbose},
                               {"LOG_NOTICE", kNotice},
                               {"LOG_WARNING", kWarning},
-                              {"REDIS_VERSION_NUM", 0x00070204},
+
                               {"VALKEY_VERSION_NUM", 0x00070204}};
 
 }  // namespace
@@ -215,7 +216,10 @@ void SetRedisLog(lua_State* lua) {
     lua_pushinteger(lua, each.value);
     lua_setfield(lua, -2, each.name);
   }
-  SetText(lua, "REDIS_VERSION", "7.2.4");
+  const RedisVersion version = ReportedRedisVersion();
+  lua_pushinteger(lua, version.number);
+  lua_setfield(lua, -2, "REDIS_VERSION_NUM");
+  SetText(lua, "REDIS_VERSION", version.ToString());
   SetText(lua, "VALKEY_VERSION", "7.2.4");
   SetText(lua, "SERVER_NAME", "kindred");
 }

@@ -244,6 +244,7 @@ Clients::Figures Clients::figures() const {
     figures.output_bytes_max = std::max(figures.output_bytes_max, OutputBytes(*client));
     figures.memory_bytes += MemoryBytes(*client);
     figures.subscribers += client->is_subscriber() ? 1 : 0;
+    figures.watching += Load(client->is_watching) ? 1 : 0;
     figures.blocked += Load(client->blocked) ? 1 : 0;
   }
   return figures;

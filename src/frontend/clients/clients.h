@@ -66,6 +66,7 @@ struct Client {
   std::atomic<int32_t> queued{-1};  // Commands between MULTI and the end of EXEC; -1: elsewhere.
   std::atomic<uint64_t> queued_bytes{0};       // Their arguments.
   std::atomic<uint64_t> transaction_bytes{0};  // All that MULTI and WATCH hold.
+  std::atomic<bool> is_watching{false};
   std::atomic<uint8_t> db{0};
   std::atomic<uint8_t> protocol{2};
   std::atomic<bool> blocked{false};  // A command waits for the end of a pause, or for an element.
@@ -96,6 +97,7 @@ struct Client {
   // Written by any thread: the session closes when it next looks. `evicted`: it held most.
   std::atomic<bool> kill{false};
   std::atomic<bool> evicted{false};
+  std::atomic<bool> is_over_output_limit{false};
   // Written by any thread, for a client that awaits an element: it is to try again, or to give up.
   std::atomic<bool> is_woken{false};
   enum class Unblock : uint8_t { kNo, kAsTimeout, kAsError };
@@ -189,6 +191,7 @@ class Clients {
     uint64_t memory_bytes = 0;
     uint64_t blocked = 0;
     uint64_t subscribers = 0;
+    uint64_t watching = 0;
   };
   Figures figures() const;
 

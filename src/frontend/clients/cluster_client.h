@@ -50,6 +50,7 @@ class ClusterClient {
   void set_readonly(bool readonly) { readonly_ = readonly; }
 
   bool reads_delayed_map() const { return library_.starts_with("lettuce"); }
+  bool needs_replicas() const { return library_.starts_with("lettuce"); }
 
   // A command whose first key is in `slot`.
   struct Keyed {

@@ -178,6 +178,18 @@ std::string ClusterNodesText(const ClusterView& view, bool tls, uint64_t now_ms,
   return text;
 }
 
+std::string OwnReplicasText(const ClusterView& view, bool tls, uint64_t now_ms) {
+  const std::vector<NodeInfo>& nodes = view.topology().nodes();
+  std::string text;
+  for (size_t i = 0; i < nodes.size(); ++i) {
+    if (!Alive(view, i)) continue;
+    text += fmt::format("{} {}:{}@{} slave {} 0 {} {} connected\n", ShardIdOf(nodes[i].id),
+                        nodes[i].host, ClusterPortFor(tls, nodes[i]), nodes[i].peer_port,
+                        nodes[i].id, now_ms, view.epoch());
+  }
+  return text;
+}
+
 void WriteClusterLinks(const ClusterView& view, const std::vector<ClusterState::PeerLink>& links,
                        ReplyWriter& reply) {
   reply.Array(links.size());

@@ -34,6 +34,9 @@ void WriteClusterSlots(const ClusterView& view, bool tls, ReplyWriter& reply,
 void WriteClusterShards(const ClusterView& view, ReplyWriter& reply);
 std::string ClusterNodesText(const ClusterView& view, bool tls, uint64_t now_ms,
                              bool is_delayed = false);
+// Further lines for that, which repeat each live node as its own replica under the id of its shard.
+// Lettuce fails reads with ReadFrom.REPLICA if a master has none.
+std::string OwnReplicasText(const ClusterView& view, bool tls, uint64_t now_ms);
 // Our own links to the members that can be reached.
 void WriteClusterLinks(const ClusterView& view, const std::vector<ClusterState::PeerLink>& links,
                        ReplyWriter& reply);

@@ -23,6 +23,7 @@ class Mailbox {
     const bool was_empty = items_.empty();
     const bool is_full = bytes_max > 0 && bytes_ > bytes_max;
     if (is_full) {
+      client.is_over_output_limit.store(true, std::memory_order_relaxed);
       client.kill.store(true, std::memory_order_relaxed);
     } else {
       items_.push_back(std::move(item));

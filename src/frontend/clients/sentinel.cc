@@ -36,6 +36,21 @@ std::optional<size_t> Sentinel::Update(const ClusterView& view, uint64_t now_ms)
   return master;
 }
 
+std::optional<ShownRole> Sentinel::OwnRole(const ClusterView& view,
+                                           std::optional<size_t> master) const {
+  if (!master.has_value()) return std::nullopt;
+  const auto& nodes = view.topology().nodes();
+  ShownRole role;
+  if (view.PeerOfNode(*master) != kSelf) {
+    role.master = ShownRole::Address{nodes[*master].host, PortOf(nodes[*master])};
+    return role;
+  }
+  for (size_t i = 0; i < view.members().size(); ++i) {
+    if (i != *master && IsUp(view, i)) role.replicas.push_back({nodes[i].host, PortOf(nodes[i])});
+  }
+  return role;
+}
+
 void Sentinel::PublishLocked(std::string channel, std::string message) {
   subscribers_.DeliverOnSentinelPort(
       {.channel = std::move(channel), .message = std::move(message)});

@@ -14,6 +14,7 @@
 #include <string>
 #include <utility>
 
+#include "clients/shown_role.h"
 #include "clients/subscribers.h"
 #include "request/cluster_view.h"
 
@@ -38,6 +39,8 @@ class Sentinel {
   // The master's index among the nodes. Nothing if this node reaches no majority of the members:
   // the client is to ask another one. What has changed is published, as Redis Sentinel's events.
   std::optional<size_t> Update(const ClusterView& view, uint64_t now_ms);
+  // This node's role under the `master` that Update has returned.
+  std::optional<ShownRole> OwnRole(const ClusterView& view, std::optional<size_t> master) const;
 
  private:
   using Address = std::pair<std::string, uint16_t>;

@@ -13,6 +13,7 @@
 #include "base/line_end.h"
 #include "base/number.h"
 #include "command/consistency.h"
+#include "command/redis_version.h"
 #include "config/buffer_limits.h"
 #include "config/byte_size.h"
 #include "config/event_classes.h"
@@ -105,6 +106,11 @@ constexpr std::array kRows = {
             "The port for Redis Sentinel clients; 0 means none."),
     Text("sentinel-name", "mymaster", kNetwork,
          "The master name that Sentinel clients ask for; use the same on all nodes."),
+    Enum("replica-roles", "", "auto", "auto|all|none", kNetwork, kAtStart,
+         "Which clients are shown replicas: StackExchange.Redis through Sentinel and Lettuce on the "
+         "cluster port (auto), also all clients of the standalone port (all), or none."),
+    Text("redis-version", kDefaultRedisVersion, kNetwork,
+         "The Redis version that INFO, HELLO and scripts report; it changes no command."),
     Text("bind", "127.0.0.1 -::1", kNetwork,
          "Addresses to listen on, separated by spaces; an address with a leading \"-\" is skipped if unavailable."),
     OptionRow{"advertise-host", "cluster-announce-ip", OptionType::kText, "", 0, 0, "", kNetwork,
@@ -481,6 +487,8 @@ std::optional<std::string> WhyRefused(const OptionRow& row, std::string_view tex
     case OptionType::kText:
       if (row.name == "sentinel-name" && (text.empty() || text.find_first_of(" \t") != text.npos))
         return "argument must be one word";
+      if (row.name == "redis-version" && !RedisVersion::Parse(text))
+        return "argument must be a version such as 7.2.4, with numbers up to 255";
       // A line end alone must not turn into no password.
       if (IsPassword(row) && !WithoutLineEnd(text).empty()) text = WithoutLineEnd(text);
       if (text.find_first_of(std::string_view("\0\r\n", 3)) == std::string_view::npos) {

@@ -245,16 +245,18 @@ void Connection::NoteUnsent(uint64_t before) {
 
 bool Connection::TakesTooLittle(uint64_t now_ms) {
   if (is_internal_ || session_->paces_output()) return false;
-  const Client& client = session_->client();
+  Client& client = session_->client();
   if (session_->has_dropped_reply()) {
-    if (!IsEvicted())
-      Log(LogLevel::kWarning, "a reply to client {} exceeds client-output-buffer-limit: closed",
-          client.address);
+    if (IsEvicted()) return true;
+    client.is_over_output_limit = true;
+    Log(LogLevel::kWarning, "a reply to client {} exceeds client-output-buffer-limit: closed",
+        client.address);
     return true;
   }
   const uint64_t waiting = stream_.unsent_bytes() + session_->output_bytes() +
                            client.message_bytes.load(std::memory_order_relaxed);
   if (!output_watch_.IsOver(loop_.server().output_limit(client), waiting, now_ms)) return false;
+  client.is_over_output_limit = true;
   Log(LogLevel::kWarning,
       "client {} is not reading its replies, and {} pending bytes exceed "
       "client-output-buffer-limit: closed",

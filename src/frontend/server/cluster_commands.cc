@@ -29,8 +29,14 @@ void Shards(Session& session, Args, ReplyWriter& reply, uint64_t) {
 }
 
 void Nodes(Session& session, Args, ReplyWriter& reply, uint64_t now_ms) {
-  reply.Verbatim(ClusterNodesText(session.node().view(), session.client().tls, now_ms,
-                                  session.cluster_client()->reads_delayed_map()));
+  const ClusterView& view = session.node().view();
+  const ClusterClient& client = *session.cluster_client();
+  const bool tls = session.client().tls;
+  std::string text = ClusterNodesText(view, tls, now_ms, client.reads_delayed_map());
+  // They come last, so that a look-up by address finds the master.
+  if (client.needs_replicas() && !session.server().replica_roles().is_off())
+    text += OwnReplicasText(view, tls, now_ms);
+  reply.Verbatim(text);
 }
 
 void ClusterInfo(Session& session, Args, ReplyWriter& reply, uint64_t) {

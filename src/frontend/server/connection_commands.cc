@@ -2,6 +2,7 @@
 #include "clients/modules.h"
 #include "clients/session_errors.h"
 #include "command/handler_tools.h"
+#include "command/redis_version.h"
 #include "resp/errors.h"
 #include "server/command_families.h"
 #include "session/client_words.h"
@@ -33,7 +34,7 @@ void Hello(Session& session, Args args, ReplyWriter& old_reply, uint64_t now_ms)
   reply.Bulk("server");
   reply.Bulk("redis");
   reply.Bulk("version");
-  reply.Bulk(kRedisVersion);
+  reply.Bulk(ReportedRedisVersion().ToString());
   reply.Bulk("proto");
   reply.Integer(session.protocol());
   reply.Bulk("id");
@@ -41,7 +42,8 @@ void Hello(Session& session, Args args, ReplyWriter& old_reply, uint64_t now_ms)
   reply.Bulk("mode");
   reply.Bulk(ModeOf(session.face()));
   reply.Bulk("role");
-  reply.Bulk("master");
+  const ShownRole role = session.server().replica_roles().ShownTo(&session.client());
+  reply.Bulk(role.is_replica() ? "replica" : "master");
   reply.Bulk("modules");
   session.face() == Face::kSentinel ? reply.Array(0) : WriteModules(reply);
 }

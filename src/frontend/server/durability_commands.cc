@@ -184,7 +184,6 @@ constexpr SessionCommand kDurabilityCommands[] = {
      .after_all = true},
     {.row = {.name = "waitaof",
              .arity = 4,
-             .flags = kFlagNoScript,
              .acl = kAclConnection,
              .summary = "Tells at once how many nodes have synced each acknowledged write.",
              .since = "7.2.0",

@@ -1,5 +1,5 @@
-// ROLE, REPLICAOF, SLAVEOF, FAILOVER: what a Redis that is a master without replicas says. Which
-// nodes keep a key, and which of them is its primary, is nobody's to be told.
+// ROLE, REPLICAOF, SLAVEOF, FAILOVER: what a Redis that is a master without replicas says, but for
+// the roles of clients/replica_roles.h. No command chooses a key's replicas or its primary.
 #include "base/number.h"
 #include "clients/session_errors.h"
 #include "command/handler_tools.h"
@@ -11,6 +11,15 @@
 namespace kindred {
 namespace {
 
+void WriteReplicaRole(const ShownRole::Address& master, ReplyWriter& reply) {
+  reply.Array(5);
+  reply.Bulk("slave");
+  reply.Bulk(master.host);
+  reply.Integer(master.port);
+  reply.Bulk("connected");
+  reply.Integer(0);
+}
+
 void Role(Session& session, Args, ReplyWriter& reply, uint64_t) {
   if (session.face() == Face::kSentinel) {
     reply.Array(2);
@@ -18,10 +27,18 @@ void Role(Session& session, Args, ReplyWriter& reply, uint64_t) {
     reply.Array(1);
     return reply.Bulk(session.server().sentinel().name());
   }
+  const ShownRole role = session.server().replica_roles().ShownTo(&session.client());
+  if (role.master.has_value()) return WriteReplicaRole(*role.master, reply);
   reply.Array(3);
   reply.Bulk("master");
   reply.Integer(0);
-  reply.Array(0);
+  reply.Array(role.replicas.size());
+  for (const ShownRole::Address& replica : role.replicas) {
+    reply.Array(3);
+    reply.Bulk(replica.host);
+    reply.Bulk(std::to_string(replica.port));
+    reply.Bulk("0");
+  }
 }
 
 void ReplicaOf(Session& session, Args args, ReplyWriter& reply, uint64_t) {

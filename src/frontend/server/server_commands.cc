@@ -3,6 +3,7 @@
 #include "base/number.h"
 #include "clients/session_errors.h"
 #include "command/handler_tools.h"
+#include "command/redis_version.h"
 #include "fmt/format.h"
 #include "resp/errors.h"
 #include "server/command_families.h"
@@ -23,8 +24,10 @@ bool MaySeeHotKeys(Session& session) {
 }
 
 void ServerInfo(Session& session, Args args, ReplyWriter& reply, uint64_t now_ms) {
+  const bool asks_for_role = args.size() == 2 && SameWord(args[1], "replication");
+  const ShownRole role = session.server().replica_roles().ShownTo(&session.client(), asks_for_role);
   std::string info =
-      session.server().Info(session.face(), args.subspan(1), MaySeeHotKeys(session), now_ms);
+      session.server().Info(session.face(), args.subspan(1), MaySeeHotKeys(session), now_ms, role);
   if (session.face() == Face::kSentinel)
     AppendSentinelInfo(session, args.subspan(1), now_ms, &info);
   reply.Verbatim(info);
@@ -48,7 +51,7 @@ void Lolwut(Session&, Args args, ReplyWriter& reply, uint64_t) {
   if (args.size() > 2 && SameWord(args[1], "version") && !ExpectInteger(args[2], &version, reply)) {
     return;
   }
-  reply.Verbatim(fmt::format("Redis ver. {}\n", kRedisVersion));
+  reply.Verbatim(fmt::format("Redis ver. {}\n", ReportedRedisVersion().ToString()));
 }
 
 // Empty: two databases are named.

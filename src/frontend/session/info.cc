@@ -10,6 +10,7 @@
 #include "base/upgrade.h"
 #include "clients/modules.h"
 #include "command/handler_tools.h"
+#include "command/redis_version.h"
 #include "fmt/format.h"
 
 namespace kindred {
@@ -55,7 +56,8 @@ std::string Listener(std::string_view name, int port, const InfoFacts& facts) {
 
 void ServerSection(const InfoFacts& facts, Lines lines) {
   const ProcessIdentity& identity = facts.identity;
-  lines("redis_version", kRedisVersion)("redis_git_sha1", "00000000")("redis_git_dirty", 0);
+  lines("redis_version", ReportedRedisVersion().ToString())("redis_git_sha1", "00000000")(
+      "redis_git_dirty", 0);
   lines("redis_build_id", "0")("kindred_version", identity.version)("kindred_commit",
                                                                     identity.commit);
   lines("redis_mode", ModeOf(facts.face));
@@ -81,7 +83,8 @@ void ClientsSection(const InfoFacts& facts, Lines lines) {
   lines("client_recent_max_input_buffer", figures.input_bytes_max);
   lines("client_recent_max_output_buffer", figures.output_bytes_max);
   lines("blocked_clients", figures.blocked)("tracking_clients", facts.tracking.clients);
-  lines("pubsub_clients", figures.subscribers)("clients_in_timeout_table", 0);
+  lines("pubsub_clients", figures.subscribers)("watching_clients", figures.watching);
+  lines("clients_in_timeout_table", 0);
   lines("total_blocking_keys", 0)("total_blocking_keys_on_nokey", 0);
 }
 
@@ -227,6 +230,8 @@ void StatsSection(const InfoFacts& facts, Lines lines) {
   zeros({"expired_time_cap_reached_count", "expire_cycle_cpu_milliseconds"});
   lines("evicted_keys", facts.evicted_keys);
   lines("evicted_clients", totals[Counter::kEvicted]);
+  lines("client_query_buffer_limit_disconnections", totals[Counter::kOverInputLimit]);
+  lines("client_output_buffer_limit_disconnections", totals[Counter::kOverOutputLimit]);
   zeros({"total_eviction_exceeded_time", "current_eviction_exceeded_time"});
   lines("keyspace_hits", totals[Counter::kHits])("keyspace_misses", totals[Counter::kMisses]);
   const auto channels = [&facts](ChannelKind kind) {
@@ -253,7 +258,20 @@ void StatsSection(const InfoFacts& facts, Lines lines) {
 }
 
 void ReplicationSection(const InfoFacts& facts, Lines lines) {
-  lines("role", "master")("connected_slaves", 0)("master_failover_state", "no-failover");
+  const ShownRole& role = facts.role;
+  lines("role", role.is_replica() ? "slave" : "master");
+  if (role.master.has_value()) {
+    lines("master_host", role.master->host)("master_port", role.master->port);
+    lines("master_link_status", "up")("master_last_io_seconds_ago", 0);
+    lines("master_sync_in_progress", 0)("slave_repl_offset", 0)("slave_priority", 100);
+    lines("slave_read_only", 0);
+  }
+  lines("connected_slaves", role.replicas.size());
+  for (size_t i = 0; i < role.replicas.size(); ++i) {
+    lines(fmt::format("slave{}", i), fmt::format("ip={},port={},state=online,offset=0,lag=0",
+                                                 role.replicas[i].host, role.replicas[i].port));
+  }
+  lines("master_failover_state", "no-failover");
   lines("master_replid", facts.identity.run_id)("master_replid2", std::string(40, '0'));
   lines("master_repl_offset", 0)("second_repl_offset", -1)("repl_backlog_active", 0);
   lines("repl_backlog_size", 0)("repl_backlog_first_byte_offset", 0)("repl_backlog_histlen", 0);

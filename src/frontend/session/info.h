@@ -14,6 +14,7 @@
 
 #include "acl/acl_log.h"
 #include "clients/clients.h"
+#include "clients/shown_role.h"
 #include "clients/tracking.h"
 #include "config/config.h"
 #include "config/host.h"
@@ -27,9 +28,6 @@
 #include "store/counts.h"
 
 namespace kindred {
-
-// The version of Redis whose replies Kindred gives.
-inline constexpr std::string_view kRedisVersion = "7.2.4";
 
 // What never changes while the process lives.
 struct ProcessIdentity {
@@ -46,6 +44,7 @@ struct ProcessIdentity {
 
 struct InfoFacts {
   Face face = Face::kPlain;
+  ShownRole role;
   ProcessIdentity identity;
   ProcessFacts process;
   uint64_t used_memory_peak_bytes = 0;

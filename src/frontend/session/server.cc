@@ -224,6 +224,8 @@ Server::Server(const SessionFamilies& families, const Config& config, Shared& sh
       with_row_(commands_.Find("with")),
       renamed_commands_(config.renamed_commands(), commands_),
       sentinel_(config.GetText("sentinel-name"), /*tls=*/ports_.plain == 0, subscribers_),
+      replica_roles_(config.GetText("replica-roles"), ports_.sentinel != 0, shared.channels(),
+                     subscribers_),
       tracking_(clients_, subscribers_, shared.channels()),
       waiters_(shared.channels()),
       acl_(
@@ -571,9 +573,10 @@ InfoFacts Server::BasicFacts(uint64_t now_ms) {
 }
 
 std::string Server::Info(Face face, std::span<const std::string_view> sections, bool tells_keys,
-                         uint64_t now_ms) {
+                         uint64_t now_ms, const ShownRole& role) {
   InfoFacts facts = BasicFacts(now_ms);
   facts.face = face;
+  facts.role = role;
   if (ShowsInfo(sections, "commandstats") || ShowsInfo(sections, "latencystats")) {
     facts.commands = command_statistics_.totals();
   }

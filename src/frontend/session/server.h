@@ -23,6 +23,7 @@
 #include "clients/clients.h"
 #include "clients/monitors.h"
 #include "clients/pause.h"
+#include "clients/replica_roles.h"
 #include "clients/sentinel.h"
 #include "clients/slot_maps.h"
 #include "clients/subscribers.h"
@@ -74,6 +75,7 @@ class Server {
   Clients& clients() { return clients_; }
   Subscribers& subscribers() { return subscribers_; }
   Sentinel& sentinel() { return sentinel_; }
+  ReplicaRoles& replica_roles() { return replica_roles_; }
   SlotMaps& slot_maps() { return slot_maps_; }
   Tracking& tracking() { return tracking_; }
   Waiters& waiters() { return waiters_; }
@@ -173,7 +175,7 @@ class Server {
   InfoFacts BasicFacts(uint64_t now_ms);
   // `tells_keys`: the client may see names of keys.
   std::string Info(Face face, std::span<const std::string_view> sections, bool tells_keys,
-                   uint64_t now_ms);
+                   uint64_t now_ms, const ShownRole& role = {});
   // Live keys of this node by database: on the plain face of all slots that it holds, on the
   // cluster face of those that it is the first replica of.
   std::vector<Counts::Number> CountKeys(Face face);
@@ -214,6 +216,7 @@ class Server {
   SlotMaps slot_maps_;
   Subscribers subscribers_;
   Sentinel sentinel_;
+  ReplicaRoles replica_roles_;
   Tracking tracking_;
   Waiters waiters_;
   Acl acl_;

@@ -63,6 +63,9 @@ Session::Session(Server& server, Node& node, Face face, Peername names, uint64_t
 }
 
 Session::~Session() {
+  if (has_oversized_command_) statistics_.Add(Counter::kOverInputLimit);
+  if (client_.is_over_output_limit) statistics_.Add(Counter::kOverOutputLimit);
+  LeaveRoles();
   if (script_caller_ != nullptr) script_caller_->run = nullptr;
   if (client_.monitor) server_.monitors().Remove(&client_);
   server_.waiters().Release(&client_);
@@ -335,6 +338,7 @@ size_t Session::Run(std::string_view input, uint64_t now_ms) {
       LookAhead(rest);
     }
     Args args = parser_.args();
+    if (is_in_handshake_ && AwaitsHandshake(args, rest.substr(parser_.consumed()), now_ms)) break;
     input_follows_ = parser_.consumed() < rest.size();
     NotePipeline(parser_.consumed(), rest.size());
     if (!args.empty() && Execute(args, consistency_, false, now_ms) == Ran::kWaits) break;

@@ -119,7 +119,8 @@ class Session final : private Pipeline::Owner {
 
   // Something waits for time to pass: a pause, or a sleep. The loop calls OnTick now and then.
   bool WantsTicks() const {
-    return sleeps_until_ms_ != 0 || is_paused() || blocked_ != nullptr || piped_reply_ != nullptr;
+    return sleeps_until_ms_ != 0 || is_paused() || blocked_ != nullptr || piped_reply_ != nullptr ||
+           awaits_handshake_;
   }
   void OnTick(uint64_t now_ms);
 
@@ -204,6 +205,8 @@ class Session final : private Pipeline::Owner {
   // CLIENT CACHING: what it says holds for the next command, or transaction.
   void HeedCaching() { cached_commands_ = 2; }
   bool heeds_caching() const { return cached_commands_ > 0; }
+  // The client has named its library, which may be shown replicas (clients/replica_roles.h).
+  void JoinRoles();
   // MONITOR: from now on it is told of all clients' commands.
   void Monitor();
   // CLIENT REPLY. kSkip: the next command's reply is not wanted.
@@ -312,6 +315,10 @@ class Session final : private Pipeline::Owner {
   // For clients with an old slot map (session_cluster.cc). True: it was answered with MOVED.
   bool IsRedirected(const CommandRow& row, Args args, bool within_with, uint64_t now_ms);
   std::vector<bool> ExtraVnodes(const CommandRow& row, Args args, uint64_t now_ms);
+
+  // For clients that come through Sentinel (session_roles.cc). True: the command waits.
+  bool AwaitsHandshake(Args args, std::string_view behind, uint64_t now_ms);
+  void LeaveRoles();
 
   // Transactions and what runs in several steps (session_transaction.cc).
   Ran Queue(const CommandRow& called, const CommandRow& row, const SessionCommand* command,
@@ -439,6 +446,10 @@ class Session final : private Pipeline::Owner {
 
   TrackingOptions tracking_;
   int cached_commands_ = 0;  // For which CLIENT CACHING holds, with itself.
+
+  std::string roles_channel_;  // ReplicaRoles::ChannelOf
+  bool is_in_handshake_ = false;
+  bool awaits_handshake_ = false;
 
   int protocol_ = 2;
   uint8_t db_ = 0;

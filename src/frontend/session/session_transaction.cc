@@ -55,6 +55,7 @@ void Session::EndTransaction() {
   transaction_->Clear();
   client_.queued.store(-1, std::memory_order_relaxed);
   client_.queued_bytes.store(0, std::memory_order_relaxed);
+  client_.is_watching.store(false, std::memory_order_relaxed);
   client_.transaction_bytes.store(0, std::memory_order_relaxed);
 }
 
@@ -142,6 +143,7 @@ bool Session::Watch(const CommandRow& row, Args args, uint64_t now_ms) {
   }
   transaction.is_exec = false;
   transaction.PlanWatch(from, node_.view());
+  client_.is_watching.store(true, std::memory_order_relaxed);
   client_.transaction_bytes.store(transaction.MemoryBytes(), std::memory_order_relaxed);
   return true;
 }

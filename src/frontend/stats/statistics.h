@@ -26,8 +26,10 @@ enum class Counter : uint8_t {
   kAdmissionWaits,   // Times that a connection has waited for room (clients/admission.h) ...
   kAdmissionWaitMs,  // ... and how long.
   kUnknownOutcomes,  // Replies that say that a write may still take effect.
+  kOverInputLimit,   // Disconnected: client-query-buffer-limit ...
+  kOverOutputLimit,  // ... or client-output-buffer-limit.
 };
-inline constexpr size_t kCounters = 14;
+inline constexpr size_t kCounters = 16;
 
 class Totals {
  public:

@@ -21,7 +21,7 @@ constexpr std::string_view kHead = R"(# Commands
 
 <!-- Made from the command rows in src/: `KINDRED_WRITE=1 unit_server` writes it anew. -->
 
-Replies and error texts are those of Redis 7.2, in RESP2 and RESP3. Where Kindred does something else, the
+Replies and error texts are those of Redis 7.4, in RESP2 and RESP3. Where Kindred does something else, the
 line says so after **Here:**. [Several keys at once](compatibility.md#transactions-and-multi-key-commands) and
 [what is missing](compatibility.md#differences-from-redis) have pages of their own.
 
@@ -94,7 +94,7 @@ constexpr CommandDifference kDifferences[] = {
     {"publish", "On the cluster port it returns how many of the node's own clients got it."},
     {"restore", "Takes the payloads of Redis 2.6 to 8.8 and Valkey 9."},
     {"swapdb", "All nodes have to be up, and no data may be moving."},
-    {"role", "Always a master without replicas."},
+    {"role", "A master without replicas, except as `replica-roles` says."},
     {"save",
      "Writes an [RDB file](../operate/backup.md#rdb-files-for-redis) if `dbfilename` is set. "
      "Otherwise it syncs what was written until now, whatever `appendfsync` says.",

@@ -89,8 +89,8 @@ TEST_F(ServerCommandsTest, ModulesAreListedButNoneIsLoaded) {
 }
 
 TEST_F(ServerCommandsTest, LolwutNamesTheVersion) {
-  EXPECT_EQ(Say("LOLWUT\r\n"), "$17\r\nRedis ver. 7.2.4\n\r\n");
-  EXPECT_EQ(Say("LOLWUT VERSION 5 1 1 1\r\n"), "$17\r\nRedis ver. 7.2.4\n\r\n");
+  EXPECT_EQ(Say("LOLWUT\r\n"), "$17\r\nRedis ver. 7.4.0\n\r\n");
+  EXPECT_EQ(Say("LOLWUT VERSION 5 1 1 1\r\n"), "$17\r\nRedis ver. 7.4.0\n\r\n");
   EXPECT_EQ(Say("LOLWUT VERSION x\r\n"), "-ERR value is not an integer or out of range\r\n");
 }
 

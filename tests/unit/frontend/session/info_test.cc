@@ -31,7 +31,7 @@ class InfoTest : public testing::Test {
 
 TEST_F(InfoTest, HasWhatClientsParse) {
   for (std::string_view line :
-       {"redis_version:7.2.4", "kindred_version:0.1.0", "redis_mode:standalone", "role:master",
+       {"redis_version:7.4.0", "kindred_version:0.1.0", "redis_mode:standalone", "role:master",
         "loading:0", "maxmemory_policy:noeviction", "cluster_enabled:0", "tcp_port:7001",
         "uptime_in_seconds:90", "connected_clients:0", "blocked_clients:0", "used_memory:0",
         "instantaneous_ops_per_sec:0", "keyspace_hits:0", "keyspace_misses:0",
