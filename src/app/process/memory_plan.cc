@@ -21,6 +21,8 @@ MemoryPlan PlanMemory(uint64_t bytes, const MemoryNeed& need) {
   uint64_t rest = std::max(bytes - std::min(bytes, kMemtables * plan.memtable_bytes), bytes / 2);
   plan.vector_bytes_max = rest / 4 * 3;
   rest -= std::min(need.vector_bytes, plan.vector_bytes_max);
+  plan.key_uses_bytes_max = bytes / 3;
+  rest -= std::min(need.key_uses_bytes, rest / 3 * 2);
   const uint64_t for_blocks =
       std::min(need.stored_entries * kBytesOfEntry + rest / 16, rest / 4 * 3);
   const uint64_t for_records = std::max(need.record_bytes + bytes / 8, rest / 2);

@@ -18,10 +18,11 @@ inline constexpr uint64_t kMemtableBytesMin = 8u << 20;
 
 struct MemoryPlan {
   uint64_t all_bytes = 0;
-  uint64_t record_bytes = 0;      // at hand, for the core
-  uint64_t block_bytes = 0;       // of the store's files, with their filters and indexes
-  uint64_t memtable_bytes = 0;    // of one memtable of the records
-  uint64_t vector_bytes_max = 0;  // of search indexes; what they use the caches give up
+  uint64_t record_bytes = 0;        // at hand, for the core
+  uint64_t block_bytes = 0;         // of the store's files, with their filters and indexes
+  uint64_t memtable_bytes = 0;      // of one memtable of the records
+  uint64_t vector_bytes_max = 0;    // of search indexes; what they use the caches give up
+  uint64_t key_uses_bytes_max = 0;  // for LRU and LFU; likewise
 };
 
 struct MemoryNeed {
@@ -29,6 +30,7 @@ struct MemoryNeed {
   uint64_t stored_entries = 0;  // in the store's files
   uint64_t read_records = 0;    // from them, lately
   uint64_t vector_bytes = 0;
+  uint64_t key_uses_bytes = 0;
 };
 
 // It holds until records have grown by an eighth of all, and is made anew before.

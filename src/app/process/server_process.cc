@@ -235,6 +235,7 @@ void ServerProcess::LetLeasesEnd() const {
 void ServerProcess::MakeServer(uint32_t loops) {
   Settings settings = config_.settings(loops);
   settings.cache_bytes = memory_.record_bytes;
+  settings.key_uses_bytes_max = memory_.key_uses_bytes_max;
   shared_ = std::make_unique<Shared>(settings, *store_, identity_);
   handshake_.vetter = &shared_->guard();
   LuaMeter::SetClock(SteadyClockUs);
@@ -455,6 +456,7 @@ void ServerProcess::ShareMemory() {
   const RocksStore::MemoryFigures store = store_->memory();
   need_.record_bytes = records.used();
   need_.stored_entries = store.entries;
+  need_.key_uses_bytes = shared_->eviction().uses().bytes();
   need_.vector_bytes = shared_->indexes().vectors().bytes();
   need_.read_records -= need_.read_records / kLooksRemembered;
   need_.read_records += store.found - std::exchange(found_in_store_, store.found);

@@ -47,9 +47,8 @@ struct Call {
   KeyEvents* events = nullptr;      // where it is told what becomes of keys; null: nowhere.
                                     // REQUIRES: lookups, if it is there
   bool is_full = false;             // a script's commands with kFlagDenyOom are refused
-  // How long the key has not been used, and how often it is: less than 0 where nobody counts that.
-  int64_t idle_s = 0;
-  int frequency = -1;
+  // Hears of the keys that a script uses, for LRU and LFU. May be null.
+  const std::function<void(std::string_view key, uint8_t db)>* count_use = nullptr;
   const CommandRow* row = nullptr;           // for its `run`,
   PageSource* pages = nullptr;               // which needs this, too
   size_t made_pages_max = kChangedPagesMax;  // if the row MakesCollection, and comes by itself
@@ -283,6 +282,11 @@ KeyRange ChannelsOf(const CommandRow& row, Args args);   // likewise
 // `check` has let the arguments pass.
 uint8_t StoredDbOfKey(const CommandRow& row, Args args, size_t i, uint8_t db,
                       const DatabaseMap& databases);
+// Whether the command counts for LRU and LFU. Deletions and internal commands do not.
+inline bool UsesItsKeys(const CommandRow& row) {
+  const bool deletes = (row.key_use & kKeyRemove) != 0 && row.kind == RowKind::kWrite;
+  return (row.flags & kFlagNoTouch) == 0 && !deletes && !row.name.starts_with('_');
+}
 // Whether all of them are of one slot.
 bool InOneSlot(const CommandRow& row, Args args, const Topology& topology);
 

@@ -61,19 +61,18 @@ void Refcount(const ValueView* value, Args, const Call& call, ReplyWriter& reply
   reply.Integer(ReferencesTo(*value));
 }
 
-// Both are what the node knows that answers.
+// Outside scripts, the client's node replaces what these two say of a key that exists
+// (loop/use_replies.h).
 void Idletime(const ValueView* value, Args, const Call& call, ReplyWriter& reply) {
   CountLookup(value, call);
   if (value == nullptr) return reply.Nil();
-  if (call.frequency >= 0) return reply.Error(kLfu);
-  reply.Integer(call.idle_s);
+  reply.Integer(0);
 }
 
 void Freq(const ValueView* value, Args, const Call& call, ReplyWriter& reply) {
   CountLookup(value, call);
   if (value == nullptr) return reply.Nil();
-  if (call.frequency < 0) return reply.Error(kNoLfu);
-  reply.Integer(call.frequency);
+  reply.Error(kNoLfu);
 }
 
 // SAMPLES is about values that have elements; it is only checked.
@@ -110,7 +109,7 @@ uint64_t SerializedLength(CommandKey& key, const Call& call) {
 
 // DEBUG OBJECT. As on Redis it is neither a hit nor a miss. A value lies on several nodes, so that
 // no address would say where: a number of the key's own stands there, as long as one. `lru` is the
-// low bits of the seconds, and it counts as used just now, as IDLETIME has it.
+// low bits of the seconds, and it counts as used just now.
 void DebugObject(CommandKeys& keys, Args args, ReplyWriter& reply) {
   constexpr uint64_t kAddressBits = 48;
   constexpr uint64_t kLruBits = 24;

@@ -128,6 +128,7 @@ void ScriptRun::TraceCommand(const CommandRow& row, Args args) {
 }
 
 void ScriptRun::TraceKey(const CommandRow& row, std::string_view key, uint8_t db) {
+  if (call_.count_use != nullptr && UsesItsKeys(row)) (*call_.count_use)(key, db);
   const uint8_t traced = script_call_.traced;
   if ((traced & ScriptTrace::kReads) != 0 && (row.flags & kFlagReadonly) != 0) trace_.AddRead(key);
   if ((traced & ScriptTrace::kWrites) != 0 && MayUnblockClients(row))

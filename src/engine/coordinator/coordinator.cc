@@ -10,6 +10,7 @@
 #include "coordinator/script_requests.h"
 #include "coordinator/staged_run.h"
 #include "keys/key_families.h"
+#include "loop/use_replies.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
 #include "resp/errors.h"
@@ -83,9 +84,13 @@ Submitted Coordinator::Submit(const Request& request, std::string* reply, const 
   Submitted at_once{.done = true};
   const size_t before = reply->size();
   const bool is_quick = !StagedRun::IsLargeRestore(*request.row, request.args) &&
-                        !NeedsScript(*request.row, request.args);
+                        !NeedsScript(*request.row, request.args) && !ReportsUses(*request.row);
   const KeyRange keys = KeysOf(*request.row, request.args);
-  if (is_quick && parts_.own_copy.Answer(request, keys, reply, &at_once, turn)) return at_once;
+  const bool is_answered = is_quick && parts_.own_copy.Answer(request, keys, reply, &at_once, turn);
+  const bool is_miss = is_answered && at_once.lookups.misses == keys.count &&
+                       (request.row->flags & kFlagReadonly) != 0;
+  if (!is_miss) parts_.uses.Count({request.row, request.args, request.db}, keys, turn);
+  if (is_answered) return at_once;
   reply->resize(before);
 
   const uint64_t id = request.id != 0 ? request.id : parts_.ids.Next();
@@ -136,6 +141,7 @@ Job Coordinator::NewJob(const Request& request, uint64_t id, Path path, const Tu
   Job job{std::move(commands), *request.consistency, request.deadline_ms,
           request.writer,      ReplyToClient(id),    {},
           request.connection};
+  CompleteUseReplies(parts_.uses, &job, turn);
   const bool has_many_keys = row.kind == RowKind::kManyKeys;
   if (may_split) SplitIfRefused(&job);
   if ((has_many_keys || is_joined) && (row.flags & kFlagWrite) == 0) job.FailAsRead();
@@ -237,6 +243,9 @@ Submitted Coordinator::SubmitCompound(const Request& request, const Turn& turn) 
           ReplyToClient(id),
           request.caller,
           request.connection};
+  CompleteUseReplies(parts_.uses, &job, turn);
+  for (const Request::Command& each : request.commands)
+    parts_.uses.Count(each, KeysOf(*each.row, each.args), turn);
   if (std::optional<JobResult> watched = LeasedRecordsOf(*job.commands, parts_, turn)) {
     job.then(*std::move(watched), turn);
     return {.id = id};

@@ -10,6 +10,7 @@
 #include "loop/loop_view.h"
 #include "loop/peer_timings.h"
 #include "loop/record_loader.h"
+#include "loop/use_tracker.h"
 #include "loop/waits.h"
 #include "request/settings.h"
 #include "routing/frame_router.h"
@@ -74,6 +75,7 @@ struct CoordinatorParts {
   Keyspace& keyspace;
   GlobalLock& global_lock;
   InfoCounters& counters;
+  UseTracker& uses;
 };
 
 }  // namespace kindred

@@ -52,7 +52,7 @@ bool FitsSegment(const Request& request, Path path, const ClusterView& view) {
   const CommandRow& row = *request.row;
   const Consistency& consistency = *request.consistency;
   if (path == Path::kSite || path == Path::kStaged || path == Path::kNone) return false;
-  // These look at what is stored, or at how this node has used it.
+  // These look at what is stored, or at how it is used.
   if (row.kind == RowKind::kRecordRead || row.name.starts_with("object|")) return false;
   if (consistency.context.has_value()) return false;
   const bool is_read = row.kind == RowKind::kRead;

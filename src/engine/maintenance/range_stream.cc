@@ -286,7 +286,7 @@ size_t RangeStream::MergeFrame(Stream& stream, const Page& own, const Turn& turn
         deps_.cluster.IsDisplaced(item.key))
       continue;
     const bool is_stored = stored != own.end() && stored->key == item.key;
-    const bool is_cached = stripe.cache().UseOf(item.key).has_value();
+    const bool is_cached = stripe.cache().Has(item.key);
     CachedRecord* entry =
         stripe.FindAsOf(stream.sequence, item.key, is_stored ? stored->value : std::string_view());
     if (entry == nullptr) continue;

@@ -66,7 +66,7 @@ bool Splitter::Split(const Entry& stored, const Turn& turn) {
   if (HasHeader(stored.value) || stored.value.size() < deps_.settings.body_bytes_min) return true;
   Stripe& stripe = deps_.stripes.OfVnode(turn.view->VnodeOfRecordKey(stored.key));
   std::lock_guard lock(stripe.mutex());
-  if (!stripe.cache().UseOf(stored.key).has_value()) cached_.push_back(stored.key);
+  if (!stripe.cache().Has(stored.key)) cached_.push_back(stored.key);
   CachedRecord* entry = stripe.FindAsOf(as_of_, stored.key, stored.value);
   return entry != nullptr && stripe.Split(*entry);
 }

@@ -233,7 +233,7 @@ Sweeper::Burial Sweeper::BuryHere(const Entry& expired, const Source& source, co
   const std::string key(fields->record_key);
   Stripe& stripe = deps_.stripes.OfVnode(turn.view->VnodeOfRecordKey(key));
   std::lock_guard lock(stripe.mutex());
-  if (stripe.cache().UseOf(key).has_value()) ++cached_;
+  if (stripe.cache().Has(key)) ++cached_;
   if (source.as_of.has_value() && BuryUnloaded(stripe, expired, *source.as_of, turn))
     return Burial::kDone;
   CachedRecord* entry =

@@ -1,9 +1,9 @@
 // Selects the candidates for eviction (maintenance/evictor.h).
 //
-// LRU and LFU: if nearly all keys of a stripe are cached, it ranks them all and keeps the lowest
-// fraction, which the settings give. Otherwise uncached keys go first, and are sampled by reading a
-// few consecutive records from the disk. Records are ordered by hash, so neighbours are a random
-// sample.
+// LRU and LFU walk through the keys in the order of their hashes, so that each batch is a random
+// sample. It comes from the record cache if that has nearly all keys, and else from the disk. The
+// members are polled for its uses (loop/use_tracker.h), and the lowest fraction is chosen, which
+// the settings give.
 //
 // The random and TTL policies also read from the disk: any keys, or those that expire next.
 //
@@ -16,8 +16,10 @@
 #include <string_view>
 #include <vector>
 
+#include "base/random.h"
 #include "cache/key_uses.h"
 #include "loop/paced_walk.h"
+#include "loop/use_tracker.h"
 #include "loop/waits.h"
 #include "request/operation.h"
 #include "state/eviction.h"
@@ -27,16 +29,12 @@
 
 namespace kindred {
 
-// How uses are counted for that, if at all.
-KeyUses::By CountedBy(EvictionSettings::By by);
-
 class Victims {
  public:
   using By = EvictionSettings::By;
   struct Key {
     std::string record_key;
     size_t bytes = 0;
-    uint32_t worth = 0;  // KeyUses::WorthOf
   };
 
   // All of them outlive it.
@@ -45,46 +43,64 @@ class Victims {
     Stripes& stripes;
     FlushWatermarks& flushes;
     Waits& waits;
+    UseTracker& uses;
   };
-  // `on_page` is called when a page has been looked at.
-  Victims(const Deps& deps, Waits::Then on_page);
+  // `on_progress` is called when a page has been looked at, or a poll has ended.
+  Victims(const Deps& deps, uint64_t seed, Waits::Then on_progress);
 
   void Set(const EvictionSettings& settings);
-  bool GoesByUse() const { return settings_.by == By::kTime || settings_.by == By::kFrequency; }
 
-  // True: there are some at hand. Else they are looked for on the disk, and `on_page` tells.
+  // True: there are some at hand. Else they are looked for, and `on_progress` tells.
   bool Find(size_t wanted, const Turn& turn);
-  // At most so many, those that are worth least first.
-  std::vector<Key> Take(size_t count, const Turn& turn);
+  // At most so many, the least used first.
+  std::vector<Key> Take(size_t count);
+  // A key was gone already, so another node may be at the same place of its walk.
+  void NoteCollision() { jumps_ = true; }
   // The last time that it looked everywhere there was none; until it is told to look again.
   bool finds_nothing() const { return finds_nothing_; }
   void LookAgain() { finds_nothing_ = false; }
 
   size_t mean_bytes() const { return mean_bytes_; }  // of the keys that it has seen last
-  // What a key is worth to this node; 0 also where that is not counted in this way.
-  uint32_t WorthOf(const std::string& record_key, By by, const Turn& turn) const;
-  // Others have used it: from now on it is worth as much here.
-  void Heed(const std::string& record_key, uint32_t worth, const Turn& turn);
+
+  struct KeyCount {
+    size_t all = 0;
+    size_t eligible = 0;  // under the policy
+  };
+  KeyCount CountKeys() const;
 
  private:
-  bool FindInMemory(const Turn& turn);
-  bool FindInStripe(Stripe& stripe, const Turn& turn);
-  void ReadPage(size_t wanted, const Turn& turn);
+  KeyCount CountKeys(const Stripe& stripe) const;
+  void PlanWalk(const Turn& turn);
+  bool SampleCache(const Turn& turn);
+  bool SampleStripe(const Stripe& stripe, const Turn& turn);
+  void ReadPage(const Turn& turn);
   void LookAt(std::string_view record_key, const std::string& bytes, const Turn& turn);
   void Choose(const Turn& turn);
+  void OnPolled(const std::vector<KeyUsage>& usages, const Turn& turn);
   void OnScanned(const Page& page, const Turn& turn);
 
   const Deps deps_;
+  const Waits::Then on_progress_;
+  Random random_;
   EvictionSettings settings_;
   std::vector<Key> at_hand_;  // the next one last
   uint64_t found_ms_ = 0;
   size_t mean_bytes_ = 100;
 
-  uint32_t next_stripe_ = 0;
-  uint64_t on_disk_until_ms_ = 0;  // too little is in memory
+  size_t batch_keys_ = 0;  // that the next choice is to be made from
+  std::vector<Key> seen_;  // and not yet in a batch
+  uint64_t seen_ms_ = 0;
+  std::vector<Key> polled_;  // the batch whose uses are awaited
+  uint64_t polls_ = 0;
+  bool is_choosing_ = false;
 
-  std::vector<Key> seen_;  // on the disk, since the last choice
-  std::string next_key_;   // where the next page begins
+  uint64_t planned_until_ms_ = 0;
+  size_t eligible_keys_ = 0;
+  bool reads_disk_ = false;
+  bool reads_expiry_ = false;  // that column, and not the records
+  bool jumps_ = true;          // the walk goes on at a random place
+  uint32_t next_stripe_ = 0;
+  std::string next_key_;  // where the next page begins
   uint64_t from_start_ms_ = 0;
   uint64_t rest_until_ms_ = 0;
   PacedWalk pages_;

@@ -393,8 +393,8 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
             [&](Settle& m) { settler_.OnSettle(m, turn); },
             [&](HoldersAsk& m) { shared_.hint_holders().OnAsk(link, m, turn); },
             [&](HoldersTell& m) { shared_.hint_holders().OnTell(m); },
-            [&](UseAsk& m) { evictor_.OnUseAsk(link, m, turn); },
-            [&](UseTell& m) { evictor_.OnUseTell(from, m, turn); },
+            [&](UseAsk& m) { uses_.OnUseAsk(link, m, turn); },
+            [&](UseTell& m) { uses_.OnUseTell(from, m, turn); },
             [&](FoundAsk& m) { seeker_.OnMessage(from, link, m, turn); },
             [&](FoundTell& m) { seeker_.OnMessage(from, m, turn); },
             [&](GossipAsk& m) { gossiper_.OnMessage(from, link, m, turn); },
@@ -656,6 +656,7 @@ void Node::OnTick(uint64_t now_ms) {
   // With a clock that is ahead it would bury what is still alive, for all.
   if (loop_ == 0 && shared_.clock().knows_time()) sweeper_.OnTick(turn);
   if (loop_ == 0 && shared_.clock().knows_time()) reaper_.OnTick(turn);
+  uses_.OnTick(turn);
   evictor_.OnTick(turn);
   healer_.OnTick(turn);
   hint_keeper_.OnTick(turn);

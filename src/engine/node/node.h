@@ -116,6 +116,8 @@ class Node {
   // and the leases that it wants are asked for.
   void EndTurn(uint64_t now_ms);
   bool WantsEndTurn() const;
+  // Before replies leave, so that OBJECT IDLETIME knows of their commands everywhere.
+  void FlushUses() { uses_.Flush(); }
   // The part of that which runs and sends frames.
   void FlushFrames(uint64_t now_ms);
   // Every second; of loop 0's node alone.
@@ -204,6 +206,7 @@ class Node {
   PeerTimings timings_;
   HeldLeases held_leases_;
   GlobalLock global_lock_{shared_.settings(), shared_.lock_table()};
+  UseTracker uses_{shared_.eviction().uses()};
 
   StepJoiner step_joiner_;
   OwnCopy own_copy_;

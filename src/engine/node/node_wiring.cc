@@ -80,7 +80,8 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
                     concluder_,
                     keyspace_,
                     global_lock_,
-                    shared.counters()},
+                    shared.counters(),
+                    uses_},
                    loop),
       far_counts_(shared.counters()),
       snapshot_rounds_(
@@ -91,9 +92,10 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
                 shared.events(), shared.counters(), waits_, loader_, router_}),
       reaper_({shared.settings(), shared.store(), shared.stripes(), shared.flushes(),
                shared.counters(), waits_, router_}),
-      evictor_({shared.store(), shared.stripes(), shared.disk(), shared.flushes(),
-                shared.eviction(), shared.pacer(), waits_, own_copy_, frame_router_,
-                shared.settings()}),
+      evictor_(
+          {shared.store(), shared.stripes(), shared.disk(), shared.flushes(), shared.eviction(),
+           shared.pacer(), waits_, own_copy_, frame_router_, uses_, shared.settings()},
+          seed),
       healer_({shared.settings(), shared.store(), shared.stripes(), shared.clock(),
                shared.cluster(), shared.disk(), shared.timeout_extension(), shared.pacer(),
                shared.lease_keeper(), shared.changes(), shared.flushes(), shared.counters(),

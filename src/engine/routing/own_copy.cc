@@ -18,17 +18,6 @@ bool HasLeases(const Settings& settings, const Turn& turn) {
   return settings.lease_ms != 0 && !turn.view->has_sites() && !turn.topology().is_moving();
 }
 
-// How the key is used through this node. REQUIRES: the stripe's lock.
-void TellUse(Stripe& stripe, std::string_view record_key, Call* call) {
-  SLOW_CHECK(stripe.mutex().IsHeld());
-  const KeyUses& uses = stripe.uses();
-  const uint32_t use = stripe.cache().UseOf(record_key).value_or(uses.First());
-  if (uses.by() == KeyUses::By::kTime) call->idle_s = static_cast<int64_t>(uses.IdleMs(use) / 1000);
-  if (uses.by() == KeyUses::By::kFrequency) {
-    call->frequency = static_cast<int>(uses.FrequencyOf(use));
-  }
-}
-
 // REQUIRES: the stripe's lock, as long as it is used.
 NodePages::Finder FinderIn(Stripe& stripe) {
   return [&stripe](const std::string& record_key, uint32_t) {
@@ -155,9 +144,6 @@ bool OwnCopy::AnswerKey(const Request& request, Args args, std::string_view key,
   Call call = parts_.calls.Make(request.db, &submitted->lookups, turn);
   std::lock_guard lock(stripe.mutex());
   if (parts_.loader.IsLoading(record_key_)) return false;
-  const bool touches = (request.row->flags & kFlagNoTouch) == 0;
-  if (!touches) TellUse(stripe, record_key_, &call);
-  const auto use = touches ? std::nullopt : stripe.cache().UseOf(record_key_);
   const bool writes = request.row->kind == RowKind::kWrite;
   CachedRecord* entry = NeedsOnlyHeader(*request.row) ? stripe.FindOutline(record_key_)
                                                       : stripe.FindUnlocking(record_key_, writes);
@@ -167,7 +153,6 @@ bool OwnCopy::AnswerKey(const Request& request, Args args, std::string_view key,
     parts_.loader.Load(stripe, record_key_);
     return false;
   }
-  if (use.has_value()) entry->use = *use;
   if (!IsEnough(covered, stripe, *entry, vnode, turn)) return false;
   RunChoices choices;
   std::optional<NodePages> pages;
@@ -373,10 +358,6 @@ std::optional<JobResult> OwnCopy::AnswerWith(const Commands& read, const Record&
   JobResult result{.after = after};
   Stripe& stripe = parts_.stripes.OfVnode(read.vnode);
   Call call = parts_.calls.Make(command.db, &result.lookups, turn);
-  if ((command.row->flags & kFlagNoTouch) != 0) {
-    std::lock_guard lock(stripe.mutex());
-    TellUse(stripe, read.keys.front(), &call);
-  }
   ReplyWriter writer(&result.reply, read.protocol, read.reply_bytes_max);
   KeyEvents misses;
   RunChoices choices{seed};

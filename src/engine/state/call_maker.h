@@ -5,6 +5,8 @@
 #define KINDRED_STATE_CALL_MAKER_H_
 
 #include <cstdint>
+#include <functional>
+#include <string_view>
 
 #include "command/row.h"
 #include "request/settings.h"
@@ -18,8 +20,8 @@ namespace kindred {
 class CallMaker {
  public:
   // All of them outlive it.
-  CallMaker(const Settings& settings, const ClusterTime& time, const Eviction& eviction,
-            Stripes& stripes, DotClock& clock, const FlushWatermarks& flushes)
+  CallMaker(const Settings& settings, const ClusterTime& time, Eviction& eviction, Stripes& stripes,
+            DotClock& clock, const FlushWatermarks& flushes)
       : settings_(settings),
         time_(time),
         eviction_(eviction),
@@ -35,6 +37,7 @@ class CallMaker {
     call.value_bytes_max = settings_.value_bytes_max;
     call.topology = &turn.topology();
     call.lookups = lookups;
+    call.count_use = &count_use_;
     call.epoch_ms = time_.set_back_ms();
     call.made_pages_max = settings_.unstaged_pages_max;
     call.pruned_pages_max = settings_.pruned_pages_max;
@@ -46,9 +49,14 @@ class CallMaker {
  private:
   const Settings& settings_;
   const ClusterTime& time_;
-  const Eviction& eviction_;
+  Eviction& eviction_;
   Stripes& stripes_;
   const NodePages::Deps pages_;
+  const std::function<void(std::string_view, uint8_t)> count_use_ =
+      [&uses = eviction_.uses()](std::string_view key, uint8_t db) {
+        const uint32_t hash = KeyUses::HashOf(key, db);
+        uses.Count({&hash, 1});
+      };
 };
 
 }  // namespace kindred

@@ -11,6 +11,8 @@
 #include <cstdint>
 #include <mutex>
 
+#include "cache/key_uses.h"
+
 namespace kindred {
 
 struct EvictionSettings {
@@ -25,6 +27,7 @@ struct EvictionSettings {
   uint32_t lfu_log_factor = 10;
   uint32_t lfu_decay_minutes = 1;
 
+  bool GoesByUse() const { return by == By::kTime || by == By::kFrequency; }
   bool operator==(const EvictionSettings&) const = default;
 };
 
@@ -42,6 +45,8 @@ class Eviction {
     std::lock_guard lock(mutex_);
     if (settings == settings_) return;
     settings_ = settings;
+    uses_.set_rules({settings.by == EvictionSettings::By::kFrequency, settings.lfu_log_factor,
+                     settings.lfu_decay_minutes});
     bytes_max_.store(settings.bytes_max, std::memory_order_relaxed);
     // The next tick knows more.
     set_room(settings.bytes_max == 0 ? Room::kSome : Room::kScarce);
@@ -71,11 +76,7 @@ class Eviction {
   void set_kept_bytes(uint64_t bytes) { kept_bytes_.store(bytes, std::memory_order_relaxed); }
   uint64_t kept_bytes() const { return kept_bytes_.load(std::memory_order_relaxed); }
 
-  // Another node goes by how keys are used, and wants to know it from here, too.
-  void NoteAsked(EvictionSettings::By by) { asked_by_.store(by, std::memory_order_relaxed); }
-  EvictionSettings::By TakeAsked() {
-    return asked_by_.exchange(EvictionSettings::By::kNothing, std::memory_order_relaxed);
-  }
+  KeyUses& uses() { return uses_; }
 
   void NoteEvicted() { evicted_keys_.fetch_add(1, std::memory_order_relaxed); }
   uint64_t evicted_keys() const { return evicted_keys_.load(std::memory_order_relaxed); }
@@ -89,9 +90,9 @@ class Eviction {
   std::atomic<bool> active_expiry_{true};
   std::atomic<bool> wants_sweep_{false};
   std::atomic<uint64_t> swept_ms_{0};
-  std::atomic<EvictionSettings::By> asked_by_{EvictionSettings::By::kNothing};
   std::atomic<uint64_t> kept_bytes_{0};
   std::atomic<uint64_t> evicted_keys_{0};
+  KeyUses uses_;
 };
 
 }  // namespace kindred

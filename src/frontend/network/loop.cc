@@ -323,6 +323,7 @@ void Loop::EndTurn() {
       node_.EndTurn(now_ms());
       DrainOutbox();
     }
+    node_.FlushUses();
     ReleaseGated(durable);
     FlushConnections(durable);
     links_.Flush();

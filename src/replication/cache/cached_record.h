@@ -10,7 +10,6 @@
 #include <string_view>
 
 #include "absl/container/inlined_vector.h"
-#include "cache/key_uses.h"
 #include "causal/record.h"
 
 namespace kindred {
@@ -35,7 +34,6 @@ struct CachedRecord {
   bool is_as_stored : 1 = false;            // the store is known to have just these bytes
   bool has_body : 1 = false;                // the store has it as a header and a body
   bool is_claimed : 1 = false;              // see KeyQueues::Claim
-  uint32_t use : KeyUses::kBits = 0;        // how lately, or how often, it is used
   Record record;                            // what this replica shows
   // What the store holds, where that differs: a primary's own copy is logged before it shows.
   Record* logged = nullptr;      // its write owns it

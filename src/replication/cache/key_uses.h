@@ -1,53 +1,97 @@
-// LRU and LFU statistics for eviction (maintenance/evictor.h). A cached record has 24 bits for
-// them, like an object in Redis. They hold one of the following, and adapt gradually when the
-// policy changes:
+// When each key was last used through this node, and how often: for LRU and LFU eviction, OBJECT
+// IDLETIME and OBJECT FREQ. It knows a key by 32 bits of its hash and takes 8 bytes for it, so it
+// covers far more keys than the record cache. A key's entry outlasts its deletion.
 //
-//   time       tenths of a second on a clock of this machine
-//   frequency  a counter up to 255 that grows the more slowly the larger it is; above it the minute
-//              in which it was looked at last, since when it has lost one for each `decay_minutes`
+// The table grows as needed, one shard at a time. At its limit, a new key replaces the entry of its
+// bucket that would be evicted first.
 //
-// Replicas exchange a key's *worth*: the higher, the later it is evicted. An uncached key has not
-// been used recently, and is worth 0.
+// The counter is Redis's logarithmic one, with four more bits below the point. So it tells three
+// uses from ten, and the counters of several nodes can be added up.
 //
-// Owned by a stripe; guarded by its lock.
+// Any thread. Of two simultaneous uses of a key, one may not be counted.
 #ifndef KINDRED_CACHE_KEY_USES_H_
 #define KINDRED_CACHE_KEY_USES_H_
 
+#include <array>
+#include <atomic>
+#include <cstddef>
 #include <cstdint>
+#include <shared_mutex>
+#include <span>
+#include <string_view>
+#include <vector>
 
 namespace kindred {
 
+// What one node, or several, know of a key.
+struct KeyUsage {
+  static constexpr uint32_t kUnit = 16;  // of the counter
+  static constexpr uint32_t kCounterMax = 255 * kUnit;
+
+  bool is_known() const { return counter != 0; }
+  // The lowest is evicted first. An unknown key has 0.
+  uint64_t Rank(bool by_frequency) const;
+  // Adds the uses through another node.
+  void Add(const KeyUsage& other, uint32_t log_factor);
+
+  uint32_t counter = 0;
+  uint32_t idle_tenths = 0;  // of a second, since the last known use
+  // It has been idle at least so long, even if a later use was forgotten.
+  uint32_t idle_tenths_min = 0;
+};
+
 class KeyUses {
  public:
-  static constexpr int kBits = 24;
-  enum class By : uint8_t { kNothing, kTime, kFrequency };
+  static constexpr size_t kEntryBytes = 8;
+  static constexpr size_t kLeastLimitBytes = 1 << 20;
   struct Rules {
-    By by = By::kNothing;
+    bool by_frequency = false;
     uint32_t log_factor = 10;
     uint32_t decay_minutes = 1;  // 0: none
   };
 
-  // From now on.
-  void Set(const Rules& rules, uint64_t now_ms);
-  By by() const { return rules_.by; }
-  bool counts() const { return rules_.by != By::kNothing; }
+  // `db` is the stored number.
+  static uint32_t HashOf(std::string_view key, uint8_t db);
 
-  // Of a record that comes into memory, and what a use makes of it.
-  uint32_t First() const;
-  uint32_t After(uint32_t use) { return rules_.by == By::kTime ? now_ : Counted(use); }
+  void set_rules(const Rules& rules);
+  Rules rules() const;
+  void set_uptime_ms(uint64_t ms);
+  void set_bytes_max(size_t bytes) { bytes_max_ = bytes; }
+  size_t bytes() const { return bytes_; }
+  // Whether a key has been forgotten, or the table has grown, since the last call.
+  bool TakeWasFull() { return was_full_.exchange(false); }
 
-  uint32_t WorthOf(uint32_t use) const;
-  uint32_t UseOf(uint32_t worth) const;  // what has this worth. REQUIRES: it is not 0
-  uint64_t IdleMs(uint32_t use) const;
-  uint32_t FrequencyOf(uint32_t use) const;
+  // Both wait for the memory of several keys at once.
+  void Count(std::span<const uint32_t> hashes);
+  std::vector<KeyUsage> Find(std::span<const uint32_t> hashes) const;
 
  private:
-  uint32_t Counted(uint32_t use);
+  static constexpr size_t kShards = 256;
+  static constexpr size_t kWays = 16;
+  using Cell = std::atomic<uint64_t>;
+  struct alignas(64) Bucket : std::array<Cell, kWays> {};
+  struct Shard {
+    std::vector<Bucket> buckets;
+    std::atomic<uint32_t> forgotten{0};  // the time of the latest use that it has dropped
+  };
 
+  void Fetch(uint32_t hash) const;
+  bool TryCount(uint32_t hash, uint32_t random);
+  void Insert(Shard& shard, uint64_t entry);
+  size_t NextSizeOf(const Shard& shard) const;
+  void Resize(Shard& shard);
+  uint32_t TenthsSince(uint32_t time) const;
+  KeyUsage UsageOf(uint64_t entry) const;
+
+  // Shared for the cells; exclusive to change the rules or the size of a shard.
+  mutable std::shared_mutex mutex_;
+  std::atomic<uint32_t> counted_{0};  // the source of random numbers
   Rules rules_;
-  uint32_t now_ = 0;     // kTime: what a use leaves
-  uint32_t minute_ = 0;  // kFrequency
-  uint32_t random_ = 1;
+  std::atomic<uint32_t> now_{0};  // tenths of a second
+  std::atomic<size_t> bytes_max_{0};
+  std::atomic<size_t> bytes_{0};
+  std::atomic<bool> was_full_{false};
+  std::vector<Shard> shards_{kShards};
 };
 
 }  // namespace kindred

@@ -77,7 +77,6 @@ PackedRecord* PackedRecord::Make(const CachedRecord& entry, SharedNumbers& grant
   packed->settled_ = entry.settled;
   packed->has_body_ = entry.has_body;
   packed->is_plain_ = only != nullptr;
-  packed->use_ = entry.use;
   const bool is_short = entry.generation <= std::numeric_limits<uint32_t>::max();
   packed->generation_ = is_short ? static_cast<uint32_t>(entry.generation) : 0;
   packed->grant_ = grants.NameOf(entry.fresh_since);
@@ -113,7 +112,6 @@ void PackedRecord::Open(const SharedNumbers& grants, CachedRecord* entry) const 
   entry->used = used_;
   entry->settled = settled_;
   entry->has_body = has_body_;
-  entry->use = use_;
   entry->generation = generation_;
   entry->fresh_since = grants.Of(grant_);
   const char* from = begin() + key_size_;

@@ -53,8 +53,6 @@ class [[gnu::packed]] PackedRecord {
 
   bool used() const { return used_; }
   void set_used(bool used) { used_ = used; }
-  uint32_t use() const { return use_; }
-  void set_use(uint32_t use) { use_ = use; }
   bool settled() const { return settled_; }
   void set_settled(bool settled) { settled_ = settled; }
 
@@ -71,14 +69,13 @@ class [[gnu::packed]] PackedRecord {
   bool expires_ : 1;
   bool has_body_ : 1;
   uint64_t : 1;
-  uint32_t use_ : KeyUses::kBits;
-  uint32_t kind_ : 8;
+  uint8_t kind_;
   uint32_t generation_;  // 0 also where the number is longer
   uint16_t grant_;       // the name of fresh_since
   uint16_t size_;        // of all
   uint8_t key_size_;
 };
-static_assert(sizeof(PackedRecord) == 21);
+static_assert(sizeof(PackedRecord) == 18);
 
 }  // namespace kindred
 

@@ -81,7 +81,6 @@ CachedRecord* RecordCache::Find(std::string_view key) {
   const bool is_packed = PackedAt(table_.At(place)) != nullptr;
   CachedRecord* entry = is_packed ? Open(place) : OpenAt(table_.At(place));
   if (!entry->used) entry->used = true;  // most are: then their memory is only read
-  if (uses_.counts()) entry->use = uses_.After(entry->use);
   if (is_packed) PackSome(entry);
   return entry;
 }
@@ -98,7 +97,6 @@ CachedRecord* RecordCache::Borrow(std::string_view key) {
     entry = &opened_;
   }
   if (!entry->used) entry->used = true;
-  if (uses_.counts()) entry->use = uses_.After(entry->use);
   return entry;
 }
 
@@ -107,21 +105,12 @@ void RecordCache::PutBack() {
   PackedRecord* packed = std::exchange(lent_, nullptr);
   if (packed == nullptr) return;
   if (packed->used() != opened_.used) packed->set_used(opened_.used);
-  if (packed->use() != opened_.use) packed->set_use(opened_.use);
   if (packed->settled() != opened_.settled) packed->set_settled(opened_.settled);
-}
-
-std::optional<uint32_t> RecordCache::UseOf(std::string_view key) const {
-  const size_t place = PlaceOf(key);
-  if (place == EntryTable::kNone) return {};
-  const PackedRecord* packed = PackedAt(table_.At(place));
-  return packed != nullptr ? packed->use() : OpenAt(table_.At(place))->use;
 }
 
 // Hits are not counted, so that they cost no more. An entry that is hit is spared by the hand.
 bool RecordCache::Admits(std::string_view key) {
-  // Eviction under maxmemory knows of a use only by its entry.
-  if (!budget_.IsNearlyFull() || uses_.counts()) return true;
+  if (!budget_.IsNearlyFull()) return true;
   constexpr size_t kWindowMin = 16;
   const size_t window = std::max(size(), kWindowMin);
   if (window > 2 * misses_.window() || 2 * window < misses_.window()) {
@@ -135,7 +124,6 @@ CachedRecord* RecordCache::Insert(std::string_view key, Record record) {
   PutBack();
   auto* entry = new CachedRecord(key);
   entry->record = std::move(record);
-  entry->use = uses_.First();
   table_.Insert(Hash32(key), PointerTo(entry));
   ChargeTable();
   List(*entry);

@@ -30,7 +30,6 @@
 #include "cache/awaited_keys.h"
 #include "cache/cached_record.h"
 #include "cache/entry_table.h"
-#include "cache/key_uses.h"
 #include "cache/packed_record.h"
 #include "causal/record.h"
 
@@ -88,10 +87,8 @@ class RecordCache {
   // call of any method that is not const, and must not be pinned.
   CachedRecord* Borrow(std::string_view key);
 
-  // How lately, or how often, it was used (KeyUses); nothing if it is not here. No use by itself.
-  std::optional<uint32_t> UseOf(std::string_view key) const;
-  KeyUses& uses() { return uses_; }
-  const KeyUses& uses() const { return uses_; }
+  // Does not count as a use.
+  bool Has(std::string_view key) const { return PlaceOf(key) != EntryTable::kNone; }
   AwaitedKeys& awaited() { return awaited_; }
 
   // For who looks keys up soon, and wants to wait for their memory together. Neither is a use, and
@@ -167,7 +164,6 @@ class RecordCache {
   }
 
   CacheBudget& budget_;
-  KeyUses uses_;
   AwaitedKeys awaited_;
   size_t bytes_ = 0;
   uint64_t evicted_ = 0;

@@ -75,12 +75,19 @@ struct LockTell {
   bool is_drained = false;
 };
 
-// How much these keys are worth to those who use them through the asked replica (KeyUses), which
-// counts from now on what the asker goes by.
+// How these keys are used through the asked node (loop/use_tracker.h).
 struct UseAsk {
+  // One number for each key: 0 if it is unknown, else its LFU counter plus 1, or 2^24 less the
+  // tenths of a second since its last use.
+  static constexpr uint32_t kWorth = 0;
+  // Two: KeyUsage::counter and KeyUsage::idle_tenths_min.
+  static constexpr uint32_t kPairs = 1;
+  static constexpr uint8_t kVersionOfPairs = 31;
+
   uint64_t id = 0;
   bool by_frequency = false;
   std::vector<std::string> keys;
+  uint32_t format = kWorth;  // of the answer
 };
 struct UseTell {
   uint64_t id = 0;

@@ -460,7 +460,7 @@ void Fields(auto& io, Is<RangeFrame> auto& frame) {
 
 void Fields(auto& io, Is<UseAsk> auto& ask) {
   io.Id(ask.id);
-  io.Flag("by-frequency", ask.by_frequency);
+  io.FlagAndCount("by-frequency", ask.by_frequency, "format", ask.format);
   io.List("", ask.keys, kAsKey);
 }
 

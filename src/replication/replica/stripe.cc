@@ -131,7 +131,7 @@ CachedRecord* Stripe::FindUnlocking(std::string_view key, bool to_write) {
   if (unlocks) mutex_.lock();
   was_absent_ = found == Found::kMissing;
   // Another loop may have changed or cached the record meanwhile.
-  if (unlocks && (!loads_.End(key, ticket) || cache_.UseOf(key).has_value())) return Find(key);
+  if (unlocks && (!loads_.End(key, ticket) || cache_.Has(key))) return Find(key);
   if (!to_write) return Lend(key, found, bytes);
   return found != Found::kNotInMemory && Cache(key, found, bytes) ? cache_.Find(key) : nullptr;
 }

@@ -226,9 +226,6 @@ class Stripe {
   // How much data it keeps, as far as that has been counted.
   KeptBytes& kept() { return kept_; }
 
-  // How lately, or how often, its keys are used.
-  KeyUses& uses() { return cache_.uses(); }
-
   const RecordCache& cache() const { return cache_; }
   uint64_t found_at_hand() const { return found_at_hand_; }  // look-ups that met a record there
   // How often a write has left a key with more versions than it had, and with more than one.

@@ -109,8 +109,7 @@ CachedRecord* Stripe::CacheOutline(std::string_view key, const RecordHeader& hea
 bool Stripe::WriteUnloaded(uint64_t as_of, std::string_view key, const RecordHeader& header,
                            Record next) {
   CHECK(StoredBytesOf(key, next) == 0);
-  if (header.omitted_bytes() == 0 || cache_.UseOf(key).has_value() || cache_.evicted() > as_of)
-    return false;
+  if (header.omitted_bytes() == 0 || cache_.Has(key) || cache_.evicted() > as_of) return false;
   CachedRecord& entry = *CacheOutline(key, header);
   Batch batch;
   AddTo(&batch, entry, next);

@@ -205,21 +205,21 @@ TEST_F(EvictorTest, ThePageThatWasAskedForUnderAnotherPolicyIsNotUsed) {
 
 TEST_F(EvictorTest, OthersAreToldHowAKeyIsUsedHere) {
   Start(3);
-  const std::string key = RecordKeyOf({5, 1, 0, "k"});
-  Receive(1, UseAsk{7, false, {key}});
-  const Outbox first = ServeDisk();
-  ASSERT_EQ(first.answers.size(), 1u);
-  EXPECT_EQ(first.answers[0].message.Get<UseTell>().worth, std::vector<uint32_t>{0});
-  Pass(200);  // now it counts
-  Stripe& stripe = shared_->stripes().OfVnode(node_->view().topology().VnodeOf(5));
-  ASSERT_NE(stripe.Find(key), nullptr);
-  Receive(1, UseAsk{8, false, {key}});
-  const Outbox second = ServeDisk();
-  ASSERT_EQ(second.answers.size(), 1u);
-  EXPECT_GT(second.answers[0].message.Get<UseTell>().worth.front(), 0u);
+  Pass(1005);
+  shared_->eviction().uses().Count(std::vector{KeyUses::HashOf("k", 0)});
+  Pass(300);
+  const auto told = [&](bool by_frequency, uint32_t format) {
+    const std::vector keys = {RecordKeyOf({5, 1, 0, "k"}), RecordKeyOf({5, 1, 0, "unused"})};
+    Receive(1, UseAsk{7, by_frequency, keys, format});
+    return ServeDisk().answers.at(0).message.Get<UseTell>().worth;
+  };
+  EXPECT_EQ(told(false, UseAsk::kPairs), (std::vector<uint32_t>{5 * KeyUsage::kUnit, 3, 0, 13}));
+  EXPECT_EQ(told(false, UseAsk::kWorth), (std::vector<uint32_t>{(1 << 24) - 3, 0}));
+  EXPECT_EQ(told(true, UseAsk::kWorth), (std::vector<uint32_t>{6, 0}));
 }
 
-// The node has too many keys that are not used here. Peer 1 is their primary, and uses them all.
+// The node has too many keys that are not used here. Peer 1 is their primary, and uses those that
+// end with a digit below 6.
 class KeysUsedElsewhere : public EvictorTest {
  protected:
   void SetUp() override {
@@ -239,29 +239,31 @@ class KeysUsedElsewhere : public EvictorTest {
     Limit(eviction().kept_bytes() / kKeyBytes, By::kTime);
   }
 
+  static bool IsUsed(const std::string& key) { return key.back() < '6'; }
+
   // Peers up to `last_answering` answer.
-  uint64_t MsUntilAKeyGoes(Peer last_answering) {
+  uint64_t MsUntilUnusedKeysGo(Peer last_answering) {
+    Limit(eviction().kept_bytes() / kKeyBytes - 10, By::kTime);
     const uint64_t begun_ms = now_ms_;
     while (now_ms_ < begun_ms + 2000) {
       for (Peer peer : {1, 2}) shared_->cluster().OnHeard(peer, 0, now_ms_);
       node_->OnTick(now_ms_ += 10);
       const Outbox out = ServeDisk();
+      for (const auto& [peer, forward] : SentIn<Forward>(out))
+        EXPECT_FALSE(IsUsed(forward.commands.at(0).args.at(1)));
       if (!SentIn<Forward>(out).empty()) break;
       for (const auto& [peer, ask] : SentIn<UseAsk>(out)) {
-        const uint32_t worth = peer == 1 ? 1u << KeyUses::kBits : 0;
-        if (peer <= last_answering)
-          Answer(peer, UseTell{ask.id, std::vector(ask.keys.size(), worth)});
+        UseTell tell{ask.id, std::vector<uint32_t>(2 * ask.keys.size())};
+        for (size_t i = 0; peer == 1 && i < ask.keys.size(); ++i)
+          tell.worth[2 * i] = IsUsed(ask.keys[i]) ? 1 : 0;
+        if (peer <= last_answering) Answer(peer, std::move(tell));
       }
     }
     return now_ms_ - begun_ms;
   }
 };
 
-TEST_F(KeysUsedElsewhere, GoOnlyWhenNoOthersAreFound) {
-  const uint64_t ms = MsUntilAKeyGoes(2);
-  EXPECT_GT(ms, 200u);
-  EXPECT_LT(ms, 500u);
-}
+TEST_F(KeysUsedElsewhere, AreSpared) { EXPECT_LT(MsUntilUnusedKeysGo(2), 100u); }
 
 TEST_F(KeysUsedElsewhere, WritesAreRefusedOnlyWhenNoNodeMakesRoom) {
   Limit(10, By::kTime);
@@ -293,7 +295,7 @@ TEST_F(KeysUsedElsewhere, WritesWaitForSlowReplicas) {
 }
 
 TEST_F(KeysUsedElsewhere, AreSparedThoughAnotherReplicaIsLate) {
-  const uint64_t ms = MsUntilAKeyGoes(1);
+  const uint64_t ms = MsUntilUnusedKeysGo(1);
   EXPECT_GT(ms, 200u);
   EXPECT_LT(ms, 500u);
 }

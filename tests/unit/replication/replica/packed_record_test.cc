@@ -38,10 +38,9 @@ Record AnyRecord(Random& random, uint64_t time) {
   return record;
 }
 
-using Told = std::tuple<Record, uint64_t, uint32_t, bool, uint64_t, uint64_t>;
+using Told = std::tuple<Record, uint64_t, bool, uint64_t, uint64_t>;
 Told FieldsOf(const CachedRecord& entry) {
-  return {entry.record,     std::max(entry.sequence, entry.logged_sequence),
-          entry.use,        entry.settled,
+  return {entry.record, std::max(entry.sequence, entry.logged_sequence), entry.settled,
           entry.generation, entry.fresh_since};
 }
 
@@ -66,7 +65,7 @@ class Twins {
   void DropCollected() {
     for (uint64_t i = 0; i < 60; ++i) {
       const std::string key = PackedKey(i);
-      if (packing_.UseOf(key).has_value() || !plain_.UseOf(key).has_value()) continue;
+      if (packing_.Has(key) || !plain_.Has(key)) continue;
       ASSERT_TRUE(plain_.Borrow(key)->record.empty());
       plain_.Drop(key, kDurable);
     }

@@ -28,7 +28,7 @@ size_t BytesOf(int entries) {
   return cache.bytes();
 }
 
-bool Has(const RecordCache& cache, int number) { return cache.UseOf(KeyOf(number)).has_value(); }
+bool Has(const RecordCache& cache, int number) { return cache.Has(KeyOf(number)); }
 
 TEST(RecordCache, FindsWhatWasInserted) {
   CacheBudget budget(1 << 20, 1);
