@@ -7,7 +7,7 @@ project(kindred VERSION 0.4.0 LANGUAGES C CXX)
 set(KINDRED_SANITIZER "" CACHE STRING "Build with a sanitizer: address, thread, or nothing")
 set_property(CACHE KINDRED_SANITIZER PROPERTY STRINGS "" address thread)
 
-option(KINDRED_TESTS "Build the tests" ON)
+option(KINDRED_TESTS "Build the tests, which need more packages" OFF)
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)

@@ -1,5 +1,5 @@
-# The one door for users: each target works on a fresh Debian 12 or 13 and installs what it needs
-# itself. How things are built is in CMakePresets.json.
+# The one door for users: each target installs what it needs itself, on a system with apt.
+# How things are built is in CMakePresets.json.
 
 JOBS ?= $(shell nproc)
 SEED ?= 1
@@ -15,9 +15,9 @@ ENGINE ?= $(shell command -v docker > /dev/null && echo docker || echo podman)
 RELEASE ?= 582d6cf2
 
 # A new build folder knows nothing of the tests until somebody wants them; then they are added to
-# what is built already.
-configure = cmake --preset release $(if $(wildcard build/CMakeCache.txt),,-DKINDRED_TESTS=OFF)
-configure_tests = cmake --preset release -DKINDRED_TESTS=ON
+# what is built already. One that plain `cmake -B build` has made keeps its generator.
+configure = cmake --preset release $(if $(wildcard build/Makefile),-G "Unix Makefiles")
+configure_tests = $(configure) -DKINDRED_TESTS=ON
 build = cmake --build --preset release -j $(JOBS)
 # Most tests wait, so more run than there are cores; tests/kindred_test.cmake sets the real limits.
 more_jobs = $$(($(JOBS) + 3))
@@ -41,7 +41,7 @@ peers = $(redis_8) $(valkey_9) $(kvrocks)
 help:  ## Show this list
 	@grep -E '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
 
-deps:  ## Install from Debian what building, testing, linting and packaging need
+deps:  ## Install with apt what building, testing, linting and packaging need
 	@third_party/install-deps.sh
 
 deps-%:

@@ -103,6 +103,8 @@ kindred_test(structure "unit;check" 60
   ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/structure_test.py)
 kindred_test(ci_summary "unit;check" 60
   ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/summary_test.py)
+kindred_test(install_deps "unit;check" 60
+  ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/install_deps_test.py)
 kindred_test(version "unit;check" 60 ${CMAKE_SOURCE_DIR}/packaging/version.sh check)
 kindred_test(include_rule "unit;check" 60 ${CMAKE_CURRENT_SOURCE_DIR}/include_rule.sh
   ${CMAKE_BINARY_DIR} ${CMAKE_CXX_COMPILER})

@@ -56,3 +56,20 @@ jobs:
             /cache/ccache
             /cache/kindred-tidy
           key: ${{ steps.cache.outputs.cache-primary-key }}
+
+  # The quick start and the storage tests, as a user with sudo, on both architectures.
+  ubuntu:
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: make build
+      - run: sudo apt-get install -y --no-install-recommends redis-tools strace xz-utils
+      - run: tests/debian/quick_start.sh
+      - run: for name in released_data crash sync_order disk_damage; do tests/process/run "$name"; done

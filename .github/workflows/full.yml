@@ -32,7 +32,10 @@ jobs:
       fail-fast: false
       matrix:
         part: ${{ fromJSON(needs.parts.outputs.names) }}
-    runs-on: ubuntu-latest
+        runner: [ubuntu-24.04]
+        include:
+          - { part: test, runner: ubuntu-24.04-arm }
+    runs-on: ${{ matrix.runner }}
     timeout-minutes: 350
     # ci.yml gives the reasons for this set-up.
     container:

@@ -10,7 +10,13 @@ permissions:
 
 jobs:
   build:
-    runs-on: ubuntu-latest
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { architecture: amd64, runner: ubuntu-24.04 }
+          - { architecture: arm64, runner: ubuntu-24.04-arm }
+    runs-on: ${{ matrix.runner }}
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v4
@@ -27,8 +33,9 @@ jobs:
           docker run --rm "$image" --version
           docker save --output build/kindred-image.tar "$image"
       - run: helm package conf/helm/kindred --destination build
+        if: matrix.architecture == 'amd64'
       - uses: actions/upload-artifact@v4
         with:
-          name: kindred-${{ github.ref_name }}
+          name: kindred-${{ github.ref_name }}-${{ matrix.architecture }}
           path: build/
           if-no-files-found: error
