@@ -144,6 +144,7 @@ bench: deps-build-test-bench  ## Compare speed with Redis, or PEER=path/to/serve
 	PEER="$(PEER)" KVROCKS="$(KVROCKS)" tests/bench/compare.py $(BENCH)
 	$(if $(BENCH),,PEER="$(PEER)" tests/bench/transfers.py)
 	$(if $(BENCH),,PEER="$(PEER)" tests/bench/export_lag.py)
+	$(if $(BENCH),,PEER="$(PEER)" tests/bench/miss_ratio.py)
 	$(if $(BENCH),,KVROCKS="$(KVROCKS)" tests/bench/search.py)
 
 asan tsan: deps-build-package-test

@@ -15,7 +15,7 @@ set(KINDRED_SIDE_BY_SIDE
   s3_providers restore
   startup_import disk_damage swapdb avg_ttl key_events report redis_settings refusals
   released_data older_peers install package surroundings config links subcommands command_list
-  secrets headers finalize pushes queued_commands cold_reads)
+  key_uses secrets headers finalize pushes queued_commands cold_reads)
 
 # These are left to `make test-long`: a whole test, or with test:pattern the cases whose names match.
 # Every feature keeps a case with real processes in `make test`.
@@ -50,6 +50,7 @@ set(KINDRED_LONG
   hostile:*takes_nothing,*many_slow_readers
   http:*slow_senders*,*silent_idle*
   import:*outlasts_a_lost_majority*
+  key_uses:*lru_spares*
   large_groups:*sorted_set*
   large_values:*small_commands_go_on
   live_export:*kills_of_all*,*that_hangs,*lag_grows*,*to_redis_8,*to_valkey_9
