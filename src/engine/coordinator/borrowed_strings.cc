@@ -28,10 +28,8 @@ std::vector<Version> BorrowedStrings::OwnVersionsOf(size_t key, const Turn& turn
   if (!turn.view->IsReplica(vnode)) return {};
   Stripe& stripe = parts_.stripes.OfVnode(vnode);
   std::lock_guard lock(stripe.mutex());
-  const std::optional<uint32_t> use = stripe.cache().UseOf(record_key);
-  if (!use.has_value()) return {};
+  if (!stripe.cache().Has(record_key)) return {};
   CachedRecord& entry = *stripe.Borrow(record_key);
-  entry.use = *use;
   if (StringBytesOf(entry.record) <= parts_.settings.fetched_string_bytes_max) return {};
   std::vector<Version> versions(entry.record.versions.begin(), entry.record.versions.end());
   for (const UndecidedGroup& group : stripe.UndecidedOf(entry)) {
