@@ -46,7 +46,7 @@ Message WithKeysOfPart(Message message) {
   std::vector<std::string>& words = forward->commands.front().args;
   const std::optional<Part> part = Part::Decode(words);
   if (!part.has_value()) return message;
-  words.pop_back();
+  words.resize(2);
   for (const Share& share : part->shares) {
     for (const Share::Key& each : share.keys)
       words.push_back(each.key.substr(kRecordKeyPrefixBytes));

@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "base/hash.h"
+#include "value/type.h"
 
 namespace kindred {
 
@@ -27,7 +28,16 @@ uint64_t KeyListing::KnownUntil(uint64_t cursor) const {
 }
 
 void KeyListing::AddKey(uint64_t cursor, std::string name) {
-  keys_.emplace(cursor, std::move(name));
+  keys_.emplace_hint(keys_.end(), cursor, std::move(name));
+}
+
+bool ScriptQueries::IsInAllListings(uint64_t cursor, const std::string& name, uint8_t db,
+                                    Kind kind) const {
+  return !listings.empty() && std::ranges::all_of(listings, [&](const auto& each) {
+    const KeyFilter& filter = each.first;
+    return filter.db == db && (filter.type.empty() || IsTypeNamed(kind, filter.type)) &&
+           each.second.keys().contains({cursor, name});
+  });
 }
 
 size_t ScriptQueries::ListedKeys() const {

@@ -20,6 +20,7 @@
 #include <utility>
 #include <vector>
 
+#include "causal/version.h"
 #include "topology/slot.h"
 #include "topology/topology.h"
 
@@ -83,6 +84,9 @@ struct ScriptQueries {
   size_t size() const {
     return listings.size() + replies.size() + open_ranges.size() + open_commands.size();
   }
+
+  // Whether there are listings, and each rightly has this key, whose value is of that kind.
+  bool IsInAllListings(uint64_t cursor, const std::string& name, uint8_t db, Kind kind) const;
 
   bool cluster_face = false;  // the client is at the cluster port
   // A flush or a swap needs listings that stay complete, and so the global lock.

@@ -7,7 +7,8 @@
 // A scan reads each range of slots at a majority of its replicas and merges what they tell, so that
 // a replica that has missed something hides no key and revives none. Its cursor is a place,
 // [slot][place hash], and may be taken to another node. At LOCAL_QUORUM only the replicas of this
-// site count. At a level below a majority it reads only so many.
+// site count. At a level below a majority it reads only so many. Vnodes that a read lease
+// covers as a whole are read from this node's copy alone.
 //
 // A flush raises a database's watermark: versions named up to that time are dead everywhere. Its
 // rounds suspend the leases, hold the databases, and install the watermark, which ends the hold.
@@ -44,6 +45,8 @@
 
 namespace kindred {
 
+class OwnCopy;
+
 class Keyspace {
  public:
   // All of them outlive it.
@@ -59,6 +62,7 @@ class Keyspace {
     EventFeed& events;
     Waits& waits;
     Concluder& concluder;
+    OwnCopy& own_copy;
   };
   Keyspace(const Parts& parts, uint64_t seed);
 
@@ -118,6 +122,7 @@ class Keyspace {
     uint32_t page_entries = 0;       // of the next page: they grow as long as little is found
     bool wrapped = false;            // RANDOMKEY came to the end and began again
     bool has_tagged_cursor = false;  // CLUSTERSCAN
+    bool is_continued = false;       // its cursor is not 0
     bool is_local = false;           // at LOCAL_QUORUM
     bool lists_doubtful = false;     // see Request
     Level level = Level::Quorum();
@@ -143,6 +148,10 @@ class Keyspace {
     std::vector<bool> extra_vnodes;  // see Request
     bool IsExtra(uint32_t vnode) const {
       return vnode < extra_vnodes.size() && extra_vnodes[vnode];
+    }
+    bool Includes(uint32_t vnode, const ClusterView& view) const {
+      return !cluster_face || (view.PrimaryOf(vnode) == kSelf && !view.has_left()) ||
+             IsExtra(vnode);
     }
 
     ReplyWriter Reply() { return {&reply, protocol}; }
@@ -190,6 +199,7 @@ class Keyspace {
   // --- scans (keyspace_scan.cc)
   bool ReadArguments(const Request& request, Job* job);
   void Scan(Job& job, const Turn& turn);
+  bool PickLeasedRange(Job& job, const Turn& turn) const;
   static bool PickRange(Job& job, const Turn& turn);
   static ScanTell PageOf(const AskedPage& asked, Page read);
   // A page of our own store: for a job of ours, or for a peer that asked.

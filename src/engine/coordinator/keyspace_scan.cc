@@ -12,6 +12,7 @@
 #include "coordinator/keyspace.h"
 #include "replica/stored_entries.h"
 #include "resp/errors.h"
+#include "routing/own_copy.h"
 #include "store/keys.h"
 #include "topology/slot.h"
 #include "value/type.h"
@@ -27,6 +28,8 @@ constexpr size_t kBulkOverheadBytes = 6;  // of a key in a reply, at least
 constexpr uint32_t kSample = 64;          // so many keys RANDOMKEY draws from, if it can
 
 constexpr uint32_t kWidenedVnodesMax = 128;
+constexpr uint32_t kLeasedVnodesPerEntry = 2;  // of a page: bounds the leases that a step checks
+constexpr uint32_t kVnodesValidatedAhead = 32;
 
 // A cursor is a place: the slot and, below it, the 32 bits of the place hash.
 constexpr uint64_t CursorAt(uint64_t slot) { return slot << 32; }
@@ -61,6 +64,15 @@ ScanTell::Item ItemOfPage(std::string key, Record record) {
 bool HasVnode(std::string_view vnodes, size_t vnode) {
   return vnodes.empty() ||
          (vnode / 8 < vnodes.size() && (vnodes[vnode / 8] >> (vnode % 8) & 1) != 0);
+}
+
+void AddVnode(uint32_t vnode, uint32_t count, std::string* vnodes) {
+  if (vnodes->empty()) vnodes->resize((count + 7) / 8);
+  (*vnodes)[vnode / 8] = static_cast<char>((*vnodes)[vnode / 8] | 1 << (vnode % 8));
+}
+
+std::string EndOfVnode(const Topology& topology, uint32_t vnode) {
+  return PositionOf(CursorAt(topology.SlotsOf(vnode).second + 1u));
 }
 
 // For ScanRequest::skip_to. The slots are divided among `count` vnodes as a Topology does.
@@ -111,6 +123,7 @@ bool Keyspace::ReadArguments(const Request& request, Job* job) {
       job->end = PositionOf(CursorAt(*options.slot + 1u));
     }
     job->what = Job::What::kScan;
+    job->is_continued = options.cursor != 0;
     // COUNT is how much work a call may be, whatever then matches; but some is little anyway.
     job->keys_max = static_cast<uint32_t>(std::min<int64_t>(options.count, kPageEntriesMax));
     job->look_max = std::max(job->keys_max, kPageEntries);
@@ -138,19 +151,45 @@ bool Keyspace::ReadArguments(const Request& request, Job* job) {
   return true;
 }
 
+// The next vnodes for which this node's copy is enough. False: it is not for the first one. A SCAN
+// that is continued has those ahead of it validated.
+bool Keyspace::PickLeasedRange(Job& job, const Turn& turn) const {
+  const Topology& topology = turn.topology();
+  const uint32_t vnodes = topology.vnode_count();
+  const uint32_t first = topology.VnodeOf(static_cast<uint16_t>(CursorOf(job.from) >> 32));
+  const uint32_t replicas = turn.view->replicas();
+  if (job.level.IsLocal() || job.level.Of(replicas) != replicas / 2 + 1) return false;
+  if (job.lists_doubtful) return false;  // One copy may show a deletion that is taken back.
+  const uint32_t end_max = std::min(vnodes, first + kLeasedVnodesPerEntry * job.page_entries);
+  std::string bits;
+  uint32_t end = first;
+  for (; end < end_max; ++end) {
+    if (!job.Includes(end, *turn.view)) continue;
+    if (!parts_.own_copy.IsLeasedWhole(end, turn)) break;
+    AddVnode(end, vnodes, &bits);
+  }
+  if (job.is_continued) {
+    for (uint32_t next = end; next < std::min(vnodes, first + kVnodesValidatedAhead); ++next) {
+      if (job.Includes(next, *turn.view)) parts_.own_copy.WantLeasedWhole(next, turn);
+    }
+  }
+  // A scan that has been widened would gain nothing by a short range.
+  if (bits.empty() || (end < end_max && end - first < job.vnodes_min)) return false;
+  job.need = replicas / 2 + 1;
+  job.vnodes = {{kSelf, job.cluster_face ? bits : ""}};
+  job.open = {kSelf};
+  job.until = std::min(EndOfVnode(topology, end - 1), job.end);
+  return true;
+}
+
 // Whom to ask for which vnodes. The range has `vnodes_min` of them, and goes on as far as the same
 // nodes can be asked. On the cluster port it reaches across the vnodes of other primaries, which
 // are skipped. False if too few can be reached.
 bool Keyspace::PickRange(Job& job, const Turn& turn) {
   const ClusterView& view = *turn.view;
   const uint32_t vnodes = view.topology().vnode_count();
-  const auto end_of = [&](uint32_t vnode) {
-    return PositionOf(CursorAt(view.topology().SlotsOf(vnode).second + 1u));
-  };
-  const auto ours = [&](uint32_t vnode) {
-    return !job.cluster_face || (view.PrimaryOf(vnode) == kSelf && !view.has_left()) ||
-           job.IsExtra(vnode);
-  };
+  const auto end_of = [&](uint32_t vnode) { return EndOfVnode(view.topology(), vnode); };
+  const auto ours = [&](uint32_t vnode) { return job.Includes(vnode, view); };
   uint32_t vnode = view.topology().VnodeOf(static_cast<uint16_t>(CursorOf(job.from) >> 32));
   for (; vnode < vnodes && !ours(vnode); ++vnode) job.from = end_of(vnode);
   if (vnode == vnodes) return true;  // nothing is left
@@ -171,10 +210,7 @@ bool Keyspace::PickRange(Job& job, const Turn& turn) {
       if (count >= job.vnodes_min || asked.size() < job.need) break;
     }
     ++count;
-    for (Peer peer : asked) {
-      std::string& bits = job.vnodes.try_emplace(peer, (vnodes + 7) / 8, '\0').first->second;
-      bits[vnode / 8] = static_cast<char>(bits[vnode / 8] | 1 << (vnode % 8));
-    }
+    for (Peer peer : asked) AddVnode(vnode, vnodes, &job.vnodes[peer]);
   }
   for (auto& [peer, bits] : job.vnodes) {
     job.open.insert(peer);
@@ -186,7 +222,8 @@ bool Keyspace::PickRange(Job& job, const Turn& turn) {
 
 void Keyspace::Scan(Job& job, const Turn& turn) {
   job.items.clear();
-  if (!PickRange(job, turn)) return Fail(job, turn);
+  const bool is_leased = PickLeasedRange(job, turn);
+  if (!is_leased && !PickRange(job, turn)) return Fail(job, turn);
   if (job.open.empty() && job.what == Job::What::kRandom && !job.wrapped) {
     // It has got behind the last slot of this node.
     job.wrapped = true;
@@ -196,6 +233,9 @@ void Keyspace::Scan(Job& job, const Turn& turn) {
   if (job.open.empty()) return FinishScan(job, turn);
   job.known = job.until;
   ScanAsk ask{job.step, job.db, job.from, job.until, job.page_entries};
+  // A second page costs little here, so the first has hardly more entries than keys are wanted.
+  if (is_leased && job.what == Job::What::kScan && job.looked_at == 0 && job.pattern == "*")
+    ask.entries_max = std::min(ask.entries_max, job.keys_max + job.keys_max / 16 + 2);
   for (Peer peer : job.open) {
     ask.vnodes = job.vnodes[peer];
     if (peer == kSelf) {
@@ -256,6 +296,7 @@ ScanTell Keyspace::PageOf(const AskedPage& asked, Page read) {
       page.next = std::min(PositionOf(CursorAt(next->slot + 1u)), ask.until);
   }
   const std::string& until = page.next.empty() ? ask.until : page.next;
+  page.items.reserve(read.size());
   for (Entry& entry : read) {
     if (entry.key >= until) break;
     if (FlaggedDbOf(entry.key) != ask.db) continue;
@@ -284,7 +325,7 @@ void Keyspace::OnScanTell(Peer from, ScanTell tell, const Turn& turn) {
     const uint16_t slot = ByteReader(item.key).U16() % kSlots;
     if (!HasVnode(job->vnodes[from], turn.topology().VnodeOf(slot))) continue;
     if (job->lists_doubtful && NewestLive(item.record, turn.time_ms) == nullptr) continue;
-    Record& record = job->items[item.key];
+    Record& record = job->items.try_emplace(job->items.end(), std::move(item.key))->second;
     record = record.empty() ? std::move(item.record) : Merge(record, item.record);
   }
   if (!tell.next.empty()) job->known = std::min(job->known, tell.next);

@@ -54,6 +54,8 @@ constexpr size_t kOwnKeysMax = 16'384;
 constexpr size_t kQuickBatchKeysMax = 1024;
 // A job that has discovered more keys waits for room.
 constexpr size_t kUncountedKeysMax = 16;
+// A script discovers so many of the keys that it has listed in this node's copy.
+constexpr size_t kListedKeysMax = 1024;
 // Sets the parts of several clients' jobs apart from every connection's own commands.
 constexpr uint64_t kNoClientBit = uint64_t{1} << 62;
 
@@ -118,7 +120,7 @@ void TransactionRun::Enter(Phase phase, std::initializer_list<Phase> from) {
 void TransactionRun::Ask(Part::Step step, std::vector<size_t> keys, Next next, const Turn& turn) {
   CHECK((step == Part::Step::kPrepare) == (phase_ == Phase::kPreparing));
   // A lock needs a decision to free it. A plain read waits, which could deadlock with locks held.
-  CHECK(step == Part::Step::kPrepare || decision_.is_open() == (step != Part::Step::kRead));
+  CHECK(step == Part::Step::kPrepare || decision_.is_open() != Part::OnlyReads(step));
   if (keys.empty()) return (this->*next)({}, turn);
   asked_ms_ = turn.now_ms;
   PartSender::Plan plan{step, reads_.keys().all(), std::move(keys), decision_.key()};
@@ -128,7 +130,9 @@ void TransactionRun::Ask(Part::Step step, std::vector<size_t> keys, Next next, c
   if (work.holds_keys) work.late_ms += 2 * worker_ms_;
   if (work.holds_keys || work.transaction_keys > 0 || work.value_bytes > 0 || late_ms_ > 0)
     plan.each = work;
-  if (step == Part::Step::kRead && jobs_.size() == 1 && jobs_.front().commands->is_segment)
+  if (step == Part::Step::kPause || phase_ == Phase::kValidating)
+    plan.ticket = attempt_.pause_ticket;
+  if (Part::OnlyReads(step) && jobs_.size() == 1 && jobs_.front().commands->is_segment)
     plan.bytes_max = kOptionalTransactionBytesMax;
   std::shared_ptr<const BorrowedStrings> borrowed;
   if (step == Part::Step::kPrepare) {
@@ -154,6 +158,7 @@ void TransactionRun::Ask(Part::Step step, std::vector<size_t> keys, Next next, c
       return was_final ? self->Fail(*votes.failure, then)
                        : self->OnFailure(*votes.failure, votes.failed_keys, then);
     }
+    if (!votes.conflicts.empty() && step == Part::Step::kPause) return self->OnPauseRefused(then);
     if (!votes.conflicts.empty()) return self->OnConflict(votes.conflicts, then);
     std::vector<size_t> lacking;
     for (auto& [key, record] : votes.records) {
@@ -212,7 +217,8 @@ bool TransactionRun::AwaitsRoom(void (TransactionRun::*step)(const Turn&)) {
   const auto is_wide = [](const Job& job) {
     return job.needs->keys.size() > kUncountedKeysMax && job.commands->HasScripts();
   };
-  if (ticket_ != nullptr || decision_.is_open() || std::ranges::none_of(jobs_, is_wide))
+  if (ticket_ != nullptr || decision_.is_open() || attempt_.pause_ticket != 0 ||
+      std::ranges::none_of(jobs_, is_wide))
     return false;
   ticket_ = std::make_shared<const size_t>(reads_.size());
   return !admit_(ticket_, [self = shared_from_this(), step](const Turn& then) {
@@ -236,6 +242,7 @@ void TransactionRun::Read(const Turn& turn) {
   absl::flat_hash_set<uint16_t> slots;
   const bool locks_all = conflicts_ >= (RunsAlone(jobs_.front()) ? 1 : kLocksAllAfter);
   for (const std::string& key : reads_.keys().record_keys()) {
+    if (attempt_.pause_ticket != 0) break;
     if (locks_all || (!jobs_.front().needs->is_slow && parts_.contended.Has(key, turn.now_ms)))
       slots.insert(SplitRecordKey(key)->slot);
   }
@@ -258,6 +265,7 @@ void TransactionRun::OnRead(Votes&& votes, const Turn& turn) {
   for (auto& [key, record] : votes.records)
     reads_.Set(key, std::move(record), votes.records.size() == 1);
   if (attempt_.to_lock.empty()) return Compute(turn);
+  if (MayPause(turn)) return Pause(turn);
   decision_.Open(ExtraTimeMs(effort(), turn) + 2 * worker_ms_, turn);
   Ask(Part::Step::kLock, std::exchange(attempt_.to_lock, {}), &TransactionRun::OnLocked, turn);
 }
@@ -285,6 +293,25 @@ void TransactionRun::OnLocked(Votes&& votes, const Turn& turn) {
   Compute(turn);
 }
 
+// The script may have used its listings already, so the key must not correct them.
+std::optional<Record> TransactionRun::DiscoverOwn(Job& job, const ScriptWants::Key& key,
+                                                  const std::string& record_key, const Turn& turn) {
+  const ScriptQueries* const queries = job.needs->queries.get();
+  const bool has_room = KeyCountOf(job) < (queries == nullptr ? Share::kKeysMax : kListedKeysMax) &&
+                        reads_.size() + computation_->discovered().size() < kOwnKeysMax;
+  if (!has_room || parts_.contended.Has(record_key, turn.now_ms)) return {};
+  std::optional<Record> own = parts_.own_copy.DecidedRecord(record_key, turn);
+  if (!own.has_value()) return {};
+  if (queries != nullptr && !Sabotaged(parts_.settings.rules.discover_listed)) {
+    const Version* const live = NewestLive(*own, computed_ms_);
+    const uint64_t cursor = CursorOfKey(turn.topology(), key.name);
+    if (live == nullptr || !queries->IsInAllListings(cursor, key.name, key.db, live->kind))
+      return {};
+  }
+  job.needs->AddKeys({&key, 1});
+  return own;
+}
+
 void TransactionRun::Compute(const Turn& turn) {
   Enter(Phase::kComputing, {Phase::kReading, Phase::kValidating});
   SLOW_CHECK(reads_.Where([this](size_t key) { return reads_.is_unread(key); }).empty());
@@ -302,21 +329,16 @@ void TransactionRun::Compute(const Turn& turn) {
   }
   const auto discover = [&](size_t job, const ScriptWants::Key& key,
                             const std::string& record_key) {
-    const bool has_room = KeyCountOf(jobs_[job]) < Share::kKeysMax &&
-                          reads_.size() + computation_->discovered().size() < kOwnKeysMax;
-    if (!has_room || parts_.contended.Has(record_key, turn.now_ms)) return std::optional<Record>();
-    std::optional<Record> own = parts_.own_copy.DecidedRecord(record_key, turn);
-    if (own.has_value()) jobs_[job].needs->AddKeys({&key, 1});
-    return own;
+    return DiscoverOwn(jobs_[job], key, record_key, turn);
   };
   // After a failed validation the own copy may be behind for further keys, too.
-  const bool discovers =
-      !RunsAlone(jobs_.front()) && failed_validations_ == 0 && conflicts_ < kTrustsOwnCopyUntil;
+  const bool lists = jobs_.front().needs->queries != nullptr;
+  const bool discovers = failed_validations_ == 0 && conflicts_ < (lists ? 1 : kTrustsOwnCopyUntil);
   computation_->Run(reads_.records(), discovers ? Computation::Discoverer(discover) : nullptr);
   for (Computation::Discovered& each : computation_->discovered()) {
     reads_.Add(each.key, turn.topology());
     reads_.Set(reads_.size() - 1, std::move(each.record));
-    attempt_.found.push_back(std::move(each.key));
+    if (!lists) attempt_.found.push_back(std::move(each.key));
   }
   OnComputed(turn);
 }
@@ -392,12 +414,16 @@ void TransactionRun::Validate(const Turn& turn) {
   if (AwaitsRoom(&TransactionRun::Validate)) return;
   Enter(Phase::kValidating, {Phase::kComputing});
   CHECK(!computation_->writes());
-  if (computation_->was_killed() || Sabotaged(parts_.settings.rules.look_twice))
+  const Rules& rules = parts_.settings.rules;
+  if (computation_->was_killed() || Sabotaged(rules.look_twice) ||
+      (attempt_.pause_ticket != 0 && Sabotaged(rules.validate_paused)))
     return Finish(turn);
   const auto is_in_doubt = [&](size_t key) {
     return !reads_.is_read_last(key) && !IsLeased(key, turn);
   };
-  Ask(decision_.is_open() ? Part::Step::kTryLock : Part::Step::kRead, reads_.Where(is_in_doubt),
+  std::vector<size_t> in_doubt = reads_.Where(is_in_doubt);
+  Resume(in_doubt, turn);
+  Ask(decision_.is_open() ? Part::Step::kTryLock : Part::Step::kRead, std::move(in_doubt),
       &TransactionRun::OnValidated, turn);
 }
 
@@ -412,6 +438,9 @@ void TransactionRun::OnValidated(Votes&& votes, const Turn& turn) {
     reads_.Set(key, std::move(record), votes.records.size() == 1);
   }
   if (changed.empty()) return Finish(turn);
+  // Where others change besides the contended keys, it would take long to learn them one by one.
+  if (attempt_.pause_ticket != 0)
+    return OnConflict(reads_.Where([](size_t) { return true; }), turn);
   // The first time, its own copy may just have been behind.
   ++failed_validations_ % 2 == 1 ? Compute(turn) : OnConflict(changed, turn);
 }
@@ -422,6 +451,7 @@ void TransactionRun::Prepare(const Turn& turn) {
   Enter(Phase::kPreparing, {Phase::kComputing});
   CHECK(!computation_->is_void());
   CHECK(attempt_.prepared_keys == 0);
+  Resume({}, turn);
   if (MeetsFlush()) return RestartAfterFlush(turn);
   const bool is_extended = parts_.timeout_extension.MoreMs(turn.now_ms) > 0;
   if (is_extended && reads_.size() > kNarrowKeysMax)
@@ -506,6 +536,7 @@ void TransactionRun::OnDecided(CommitRecord::Result result, const Turn& turn) {
 
 void TransactionRun::TellVerdict(bool is_committed, const Turn& turn) {
   CHECK(is_committed == (phase_ == Phase::kCommitted));
+  Resume({}, turn);
   if (const uint64_t tag = std::exchange(terms_.writer, writer_); tag != writer_) {
     const uint64_t keys =
         is_committed ? CountChangedKeys(reads_.keys(), computation_->changes()) : kPartsDropped;

@@ -14,6 +14,9 @@
 // when all shares are prepared, as Silo validates its read set (Tu et al., SOSP 2013). Jobs that
 // write nothing are only validated: by leases, or else by reading again.
 //
+// Pause. Such jobs first try to do without locks. They have all primaries at once pause the writes
+// of the contended keys, until they have validated them (primary/primary_pauses.cc).
+//
 // Each job has its own reply. One whose key cannot be read or written is refused, and one whose
 // script wants more than a few keys ends as kWants; the others go on without it.
 //
@@ -74,6 +77,14 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
   void Read(const Turn& turn);
   void OnRead(Votes&& votes, const Turn& turn);
   void OnLocked(Votes&& votes, const Turn& turn);
+  bool MayPause(const Turn& turn) const;
+  void Pause(const Turn& turn);
+  void OnPauseRefused(const Turn& turn);
+  void OnPaused(Votes&& votes, const Turn& turn);
+  // The primaries of `validated` are told by the validation.
+  void Resume(std::span<const size_t> validated, const Turn& turn);
+  std::optional<Record> DiscoverOwn(Job& job, const ScriptWants::Key& key,
+                                    const std::string& record_key, const Turn& turn);
   void Compute(const Turn& turn);
   void OnComputed(const Turn& turn);
   bool MayDiscover(const Job& job, const ScriptWants& wants) const;
@@ -127,6 +138,7 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
   uint64_t late_ms_ = 0;    // extra time, since an attempt has run out of it
   uint32_t failed_validations_ = 0;
   uint32_t failed_borrowings_ = 0;
+  uint32_t pauses_ = 0;  // attempts with one
   uint32_t flushes_ = parts_.flushes.count();  // before its records were read
   absl::btree_set<ScriptWants::Key> dropped_;  // keys that earlier attempts have found
   uint64_t after_ = 0;                         // see JobResult
@@ -138,6 +150,8 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
 
   struct {
     std::vector<size_t> to_lock;
+    uint64_t pause_ticket = 0;   // 0: it has paused nothing
+    std::vector<size_t> paused;  // keys whose writes are still to be resumed
     uint32_t discoveries = 0;
     std::vector<ScriptWants::Key> found;
     std::vector<size_t> leased;  // keys that are only read, and have no share

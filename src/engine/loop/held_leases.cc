@@ -24,6 +24,13 @@ bool HeldLeases::Cover(const Stripe& stripe, CachedRecord& entry, uint32_t vnode
          IsSettled(entry, vnode) && Covers(vnode, turn);
 }
 
+bool HeldLeases::CoverWhole(uint32_t vnode, const Turn& turn) {
+  const Rules& rules = deps_.settings.rules;
+  return (deps_.generations.IsWhole(vnode) || Sabotaged(rules.scan_whole)) &&
+         deps_.generations.view_version() == turn.view->version() &&
+         (Covers(vnode, turn) || Sabotaged(rules.scan_leased));
+}
+
 // A version that is not decided may yet be overtaken by one that a majority has, and this node not.
 bool HeldLeases::IsSettled(CachedRecord& entry, uint32_t vnode) const {
   if (entry.settled || Sabotaged(deps_.settings.rules.confirm_undecided)) return true;

@@ -50,6 +50,9 @@ class HeldLeases {
   // which lease it would take. REQUIRES: the lock of the entry's stripe.
   bool Cover(const Stripe& stripe, CachedRecord& entry, uint32_t vnode, const Turn& turn);
 
+  // Whether this node has every committed write of the vnode, at least as an undecided one.
+  bool CoverWhole(uint32_t vnode, const Turn& turn);
+
   // Whether its newest version is known to be decided. REQUIRES: the same lock.
   bool IsSettled(CachedRecord& entry, uint32_t vnode) const;
 

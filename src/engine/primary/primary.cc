@@ -88,6 +88,7 @@ void Primary::Run(const Job& job, uint64_t id, CachedRecords entries, const Turn
     local_until_ms_ = std::max(local_until_ms_, operation->deadline_ms);
     looks_at_all_ = true;  // for what may hold it up
   }
+  MakeWayFor(*operation);
   if (!commands.decision.empty()) {
     QueueShare(operation, turn);
   } else if (!queues_.Add(operation)) {
@@ -129,9 +130,11 @@ Record Primary::NextAlone(DotClock& clock, const Record& record, Change change, 
 
 void Primary::Drain(const Turn& turn) {
   SLOW_CHECK(stripe_.mutex().IsHeld());
+  if (!pauses_.empty()) EndPauses(turn);
   // The next tick finds what waits. Who has left does nothing of it any more.
   if (turn.view->paused() && !parts_.cluster.is_replaced()) return;
   while (const OperationPtr next = queues_.Next()) Begin(next, turn);
+  AnswerReaders(turn);
 }
 
 void Primary::Begin(const OperationPtr& first, const Turn& turn) {
@@ -151,7 +154,7 @@ void Primary::Begin(const OperationPtr& first, const Turn& turn) {
   if (parts_.cluster.is_replaced()) return PassOn(work, turn);
   for (const OperationPtr& operation : work.batch) LookAt(work, operation->deadline_ms);
   if (MayHoldUpLocal(work, turn)) LookAt(work, turn.now_ms);
-  Start(work, turn);
+  if (!AwaitsReaders(work, turn)) Start(work, turn);
 }
 
 // There may be more or fewer of them than when the operations came.
@@ -374,7 +377,7 @@ bool Primary::IsAtRest() {
     const Work& work = *each.second;
     const bool waits = work.state == State::kAwaitsConclusion ||
                        work.state == State::kAwaitsRecords || work.state == State::kHeld ||
-                       work.state == State::kAwaitsReplicas;
+                       work.state == State::kAwaitsReplicas || work.state == State::kPaused;
     return waits || (work.state == State::kWrite && work.write->kept());
   });
 }

@@ -109,6 +109,19 @@ class Primary final : private HeldGrants::Owner {
                   const CachedRecords& entries, uint32_t vnode, const Turn& turn);
   void FetchForWrite(uint32_t vnode);  // a hint that TryWrite follows
 
+  struct ReadPause {
+    std::shared_ptr<const Share> share;
+    uint64_t ticket = 0;   // see Part
+    uint64_t request = 0;  // of `loop`; 0: it has been answered
+    uint32_t loop = 0;
+    uint64_t until_ms = 0;
+  };
+  // kLater: a Handover follows, which is kDone when no write of the keys is in flight any more.
+  enum class Paused : uint8_t { kNow, kLater, kRefused };
+  // New writes of the share's keys wait until its reader resumes them, or for a short time.
+  Paused Pause(ReadPause pause, const Turn& turn);
+  void Resume(uint64_t ticket, const Turn& turn);
+
   // Takes this loop's job `id`, with its keys' entries. Its outcome comes as a Handover, maybe at
   // once.
   void Run(const Job& job, uint64_t id, CachedRecords entries, const Turn& turn);
@@ -249,6 +262,15 @@ class Primary final : private HeldGrants::Owner {
   void TickCommand(PendingWrite& write, const Turn& turn);
   void EndCommand(PendingWrite& write, const Turn& turn);
 
+  // --- pauses for readers (primary_pauses.cc)
+  Paused StateOf(const ReadPause& pause);
+  bool IsPaused(std::span<CachedRecord* const> entries, uint64_t last_reader = UINT64_MAX) const;
+  bool IsOver(uint64_t pause_until_ms, const Turn& turn) const;
+  bool AwaitsReaders(Work& work, const Turn& turn);  // true: it begins anew after them
+  void MakeWayFor(const Operation& operation);
+  void EndPauses(const Turn& turn);  // that are over
+  void AnswerReaders(const Turn& turn);
+
   // --- what it may compute from (primary_base.cc)
   bool IsFresh(const BaseRecords& base, uint32_t vnode) const;
   void NeedBase(Work& work, const Turn& turn);
@@ -307,6 +329,8 @@ class Primary final : private HeldGrants::Owner {
   absl::btree_set<std::pair<uint64_t, uint64_t>> locks_;   // kHeld, behind a hash of the decision
   absl::btree_set<uint64_t> awaiting_conclusion_;
   absl::btree_set<uint64_t> lacking_group_;
+  std::vector<uint64_t> paused_works_;  // some may have ended
+  std::vector<ReadPause> pauses_;
   bool looks_at_all_ = false;    // the next tick does
   uint64_t ticked_view_ = 0;     // the version of the last tick's view
   uint64_t local_until_ms_ = 0;  // the latest deadline of a local write

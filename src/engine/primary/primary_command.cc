@@ -55,7 +55,7 @@ bool Primary::MayWriteAtOnce(const Request& request, const Origin& origin, const
   const CachedRecord& entry = *base.entries().front();
   if (!IsFree(entry, 0) || !IsSmallAndPlain(entry.record) || request.deadline_ms <= turn.now_ms)
     return false;
-  if (!IsReady(*request.consistency, base, vnode, turn)) return false;
+  if (IsPaused(base.entries()) || !IsReady(*request.consistency, base, vnode, turn)) return false;
 
   // This node retries its own command only when that has ended.
   return origin.sender == kSelf ||

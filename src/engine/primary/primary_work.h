@@ -20,7 +20,7 @@ namespace kindred {
 // kAwaitsConclusion: until groups that it has met are concluded. kHeld: it is over, but nobody
 // else is to have its keys (Commands::HoldsKeys). kAwaitsReplicas: until there is a majority
 // again, or others stand in for it; or until writes are paused no longer; or for a tick, as
-// nobody has taken many tries.
+// nobody has taken many tries. kPaused: until readers have validated its keys.
 enum class WorkState : uint8_t {
   kGrant,
   kBase,
@@ -30,6 +30,7 @@ enum class WorkState : uint8_t {
   kAwaitsRecords,
   kAwaitsConclusion,
   kHeld,
+  kPaused,
   kAwaitsReplicas
 };
 

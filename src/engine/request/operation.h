@@ -56,6 +56,9 @@ struct Operation : PendingReply {
   // Not 0: a blind share, which gives way at `deadline_ms` if it still waits. This is its own
   // deadline.
   uint64_t full_deadline_ms = 0;
+  // The latest ticket of the readers that it waits for, and for how long (primary_pauses.cc).
+  uint64_t last_reader = 0;
+  uint64_t paused_until_ms = 0;
   RunChoices choices = {};
   bool has_returned = false;  // from a batch to the front of its queues
   // Not null: it takes too long for a loop. It is a batch by itself, and a worker computes it.

@@ -5,6 +5,7 @@
 #include <deque>
 #include <utility>
 
+#include "base/number.h"
 #include "replica/stored_entries.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
@@ -14,7 +15,8 @@ namespace kindred {
 
 namespace {
 
-constexpr std::array<std::string_view, 4> kStepNames = {"read", "lock", "try-lock", "prepare"};
+constexpr std::array<std::string_view, 5> kStepNames = {"read", "lock", "try-lock", "prepare",
+                                                        "pause"};
 constexpr uint8_t kHasSeen = 1, kNeedsRoom = 2, kWantsOutline = 4, kWantsSmallValue = 8;
 
 bool DecodeShare(ByteReader& in, Share* share) {
@@ -60,14 +62,23 @@ std::vector<std::string> Part::Encode() const {
       out.U8(key.seen->existed ? 1 : 0);
     }
   }
+  if (ticket != 0) words.push_back(std::to_string(ticket));
   return words;
 }
 
 std::optional<Part> Part::Decode(std::span<const std::string> words) {
-  if (words.size() != 3 || words[0] != kPartCommand || words[2].empty()) return {};
+  if (words.size() < 3 || words.size() > 4 || words[0] != kPartCommand || words[2].empty())
+    return {};
   const auto* const name = std::ranges::find(kStepNames, words[1]);
   if (name == kStepNames.end()) return {};
   Part part{static_cast<Step>(name - kStepNames.begin()), {}};
+  if (words.size() == 4) {
+    const int64_t number = ParseInt64(words[3]).value_or(0);
+    if (number <= 0 || !OnlyReads(part.step)) return {};
+    part.ticket = static_cast<uint64_t>(number);
+  } else if (part.step == Step::kPause) {
+    return {};
+  }
   const auto is_idle = [&part](const Share::Key& key) {
     return part.step == Step::kPrepare && !key.seen.has_value() &&
            key.change.what == Change::What::kNone;
@@ -150,7 +161,7 @@ std::shared_ptr<const Commands> LocateShare(const Topology& topology, const Shar
     if (each.change.what != Change::What::kNone)
       add(each.needs_room ? AddRow() : ChangeRow(), each.change);
   }
-  const bool multi = step != Part::Step::kRead || share.keys.size() > 1;
+  const bool multi = !Part::OnlyReads(step) || share.keys.size() > 1;
   return LocateCommands(topology, commands, watches, multi, 2, decision);
 }
 

@@ -1,8 +1,8 @@
 // What a transaction's coordinator asks of one primary, and the answer (state/decisions.h). A
 // *part* has a *share* for each vnode, and each share gets a *vote*. Plain values.
 //
-// A part travels as a Forward of the command `_part step shares`. The reply is a bulk string of
-// votes.
+// A part travels as a Forward of the command `_part step shares [ticket]`. The reply is a bulk
+// string of votes.
 //
 //   share := count:varint key*
 //   key   := record_key:bytes change flags:u8 [context written:varint existed:u8]
@@ -27,6 +27,7 @@
 namespace kindred {
 
 inline constexpr std::string_view kPartCommand = "_part";
+inline constexpr uint8_t kPausesVersion = 31;  // of the peer protocol
 
 // Commands that need not be atomic are no transaction if they would send or fetch more than this.
 inline constexpr size_t kOptionalTransactionBytesMax = size_t{16} << 20;
@@ -54,7 +55,9 @@ struct Part {
     kLock,     // waits for the keys, locks them, and reads the primary's records
     kTryLock,  // kRead and a lock, but it gives way to another transaction
     kPrepare,
+    kPause,  // pauses the writes of the keys, and then reads like kRead
   };
+  static bool OnlyReads(Step what) { return what == Step::kRead || what == Step::kPause; }
 
   std::vector<std::string> Encode() const;
   // Nothing: these are not the words of a part.
@@ -62,6 +65,8 @@ struct Part {
 
   Step step = Step::kRead;
   std::vector<Share> shares;
+  // Names a reader's pauses, and orders them among those of others. A kRead with it ends them.
+  uint64_t ticket = 0;
 };
 
 struct Vote {
@@ -83,7 +88,7 @@ struct Vote {
   OfKeys<Record> records = {};  // by key, if they were read
 };
 
-// `decision` is empty for kRead. REQUIRES: it has shares
+// `decision` is empty if it only reads. REQUIRES: it has shares
 std::shared_ptr<Commands> LocatePart(const Topology& topology, Part part, std::string decision);
 // A share by itself, as the commands that do the same (request/internal_commands.h).
 std::shared_ptr<const Commands> LocateShare(const Topology& topology, const Share& share,

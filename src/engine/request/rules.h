@@ -200,6 +200,18 @@ struct Rules {
   Rule admit_discovered = true;    // scripts that discover many keys wait for room
   Rule widen_scans = true;         // a scan that finds little reads more vnodes in each step
 
+  // Reads of many keys (tests/sim/wide_reads_test.cc).
+  Rule pause_writes = true;          // a reader of contended keys pauses their writes,
+  Rule validate_paused = true;       // and still validates what it has read
+  Rule settle_told = true;           // the own copy is decided only if it is what the primary told
+  Rule readers_in_order = true;      // a reader waits for no later one,
+  Rule readers_give_way = true;      // nor for a transaction
+  Rule writes_between_reads = true;  // a write waits for no later reader
+  Rule pauses_end = true;            // also if their reader is gone
+  Rule scan_leased = true;           // a scan reads the own copy alone only under a lease,
+  Rule scan_whole = true;            // and only of vnodes that are validated as a whole
+  Rule discover_listed = true;       // a key joins a script's run only if its listings agree
+
   // Flushes and swaps (tests/sim/one_moment_test.cc).
   Rule hold_writes = true;     // primaries name no write between a flush's hold and its watermark
   Rule hold_clients = true;    // nor does a client's command begin

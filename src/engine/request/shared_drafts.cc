@@ -122,6 +122,8 @@ void SharedDrafts::Offer(const Commands& commands, const Call& call) {
     if (!place.has_value() && discover != nullptr) {
       discover(key, db);
       place = Find(key, db);
+      if (place.has_value() && call.script->queries != nullptr)
+        call.script->drafts.push_back(KeyDraftAt(*place));
     }
     if (!place.has_value()) return KeyDraft();
     Touch(*place);

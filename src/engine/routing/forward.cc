@@ -101,8 +101,7 @@ std::shared_ptr<Commands> CommandsOf(const Forward& forward, const CommandTable&
                                      const Topology& topology) {
   if (auto part =
           forward.commands.size() == 1 ? Part::Decode(forward.commands[0].args) : std::nullopt) {
-    if (forward.context.has_value() ||
-        forward.decision.empty() != (part->step == Part::Step::kRead))
+    if (forward.context.has_value() || forward.decision.empty() != Part::OnlyReads(part->step))
       return {};
     return LocatePart(topology, *std::move(part), forward.decision);
   }

@@ -18,6 +18,10 @@ bool HasLeases(const Settings& settings, const Turn& turn) {
   return settings.lease_ms != 0 && !turn.view->has_sites() && !turn.topology().is_moving();
 }
 
+bool HaveSameDots(const Record& a, const Record& b) {
+  return std::ranges::equal(a.versions, b.versions, {}, &Version::dot, &Version::dot);
+}
+
 // REQUIRES: the stripe's lock, as long as it is used.
 NodePages::Finder FinderIn(Stripe& stripe) {
   return [&stripe](const std::string& record_key, uint32_t) {
@@ -296,9 +300,37 @@ bool OwnCopy::IsLeasedAs(const std::string& record_key, const Record& seen, uint
   std::lock_guard lock(stripe.mutex());
   const CachedRecord* entry = FindLeased(stripe, record_key, vnode, turn);
   return entry != nullptr && entry->sequence <= parts_.store.durable() &&
-         std::ranges::equal(entry->record.versions, seen.versions, {}, &Version::dot,
-                            &Version::dot) &&
+         HaveSameDots(entry->record, seen) &&
          (NewestLive(seen, seen_ms) == nullptr || NewestLive(seen, turn.time_ms) != nullptr);
+}
+
+// The primary's own watermark would tell the same a moment later.
+void OwnCopy::NoteDecided(const std::string& record_key, const Record& record, const Turn& turn) {
+  const uint32_t vnode = turn.view->VnodeOfRecordKey(record_key);
+  if (!turn.view->IsReplica(vnode) || record.versions.empty()) return;
+  Stripe& stripe = parts_.stripes.OfVnode(vnode);
+  std::lock_guard lock(stripe.mutex());
+  CachedRecord* const entry = stripe.Borrow(record_key);
+  if (entry == nullptr) return;
+  if (HaveSameDots(entry->record, record) || Sabotaged(parts_.settings.rules.settle_told))
+    entry->settled = true;
+}
+
+// One other replica has to complete a majority.
+bool OwnCopy::UsesLeases(const Turn& turn) const {
+  return HasLeases(parts_.settings, turn) && turn.view->replicas() / 2 == 1 &&
+         !turn.view->has_left();
+}
+
+bool OwnCopy::IsLeasedWhole(uint32_t vnode, const Turn& turn) const {
+  return UsesLeases(turn) && turn.view->IsReplica(vnode) && !parts_.disk.failed() &&
+         parts_.held_leases.CoverWhole(vnode, turn);
+}
+
+void OwnCopy::WantLeasedWhole(uint32_t vnode, const Turn& turn) {
+  if (!UsesLeases(turn) || !turn.view->IsReplica(vnode) || IsLeasedWhole(vnode, turn)) return;
+  std::lock_guard lock(parts_.stripes.OfVnode(vnode).mutex());
+  parts_.step_joiner.WantWhole(vnode, turn);
 }
 
 std::optional<Record> OwnCopy::DecidedRecord(const std::string& record_key, const Turn& turn) {

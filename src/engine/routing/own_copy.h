@@ -85,6 +85,15 @@ class OwnCopy {
   // A majority has nothing newer than the entry, as a lease shows. REQUIRES: the stripe's lock.
   bool IsLeased(const Stripe& stripe, CachedRecord& entry, uint32_t vnode, const Turn& turn) const;
 
+  // A majority has this record. If the own one is the same, a lease may cover it from now on.
+  void NoteDecided(const std::string& record_key, const Record& record, const Turn& turn);
+
+  // Whether replicas of this cluster can read under leases at present.
+  bool UsesLeases(const Turn& turn) const;
+  // See HeldLeases::CoverWhole.
+  bool IsLeasedWhole(uint32_t vnode, const Turn& turn) const;
+  void WantLeasedWhole(uint32_t vnode, const Turn& turn);
+
   // Runs a read on a record that others have told, in place of this node's. The result is void if
   // it has `missed` pages, which are this node's. Nothing: it takes more than `fuel_max`.
   std::optional<JobResult> AnswerWith(const Commands& read, const Record& record, uint64_t after,

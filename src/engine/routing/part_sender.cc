@@ -104,7 +104,7 @@ void PartSender::SendAlone(Lane& lane, const Turn& turn) {
 
 void PartSender::SendPart(Lane& lane, const Turn& turn) {
   const size_t keys_max = plan_.step == Part::Step::kLock ? kLockedPartKeysMax : kPartKeysMax;
-  Part part{plan_.step, {}};
+  Part part{plan_.step, {}, plan_.ticket};
   part.shares.reserve(std::min(lane.waiting.size(), keys_max));
   std::vector<Keys> shares;
   for (size_t count = 0, bytes = 0;
@@ -134,7 +134,7 @@ void PartSender::SendPart(Lane& lane, const Turn& turn) {
 void PartSender::Send(std::shared_ptr<const Commands> commands, Lane& lane,
                       std::vector<Keys> shares, const Turn& turn) {
   const bool is_left_out =
-      plan_.step == Part::Step::kRead && commands->part == nullptr && lanes_.size() > 1;
+      Part::OnlyReads(plan_.step) && commands->part == nullptr && lanes_.size() > 1;
   size_t count = is_left_out ? kLeftOutReadKeys : commands->ArgumentBytes() / kBytesPerLaneKey;
   for (const Keys keys : shares) count += keys.size();
   // Locks are asked for one primary at a time.
@@ -167,7 +167,7 @@ void PartSender::OnAnswer(std::span<const Keys> shares, bool is_part, JobResult&
   ByteReader in(bytes);
   for (const Keys keys : shares) {
     Vote vote = Vote::Decode(in, plan_.step, keys.size());
-    const bool is_unread = vote.what == Vote::What::kUnknown && plan_.step == Part::Step::kRead;
+    const bool is_unread = vote.what == Vote::What::kUnknown && Part::OnlyReads(plan_.step);
     if (result.outcome == Outcome::kRefused || vote.what == Vote::What::kNotRun || is_unread) {
       lanes_[kAlone].waiting.push_back(keys);
     } else {

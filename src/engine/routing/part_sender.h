@@ -54,6 +54,7 @@ class PartSender : public std::enable_shared_from_this<PartSender> {
     KeyReader* reader = nullptr;      // if set, it reads each key in place of the primaries
     std::optional<Effort> each = {};  // if set, each job has the time for it from when it is sent
     size_t bytes_max = SIZE_MAX;      // it ends when the answers have more
+    uint64_t ticket = 0;              // see Part
   };
   using Then = std::function<void(Votes&&, const Turn&)>;
 

@@ -29,6 +29,11 @@ void Participant::Run(const Job& job, uint64_t request, const Turn& turn) {
   const uint64_t id = deps_.ids.Next(count);
   Ballot& ballot =
       ballots_[id] = {id, request, job.commands->part, std::vector<Vote>(count), count + 1};
+  if (part.step == Part::Step::kPause) {
+    ballot.job = job.Part(job.commands, nullptr);
+    ballot.job->sender = job.sender;
+    ballot.job->once = job.once;
+  }
   std::vector<Located> located;
   located.reserve(count);
   for (uint32_t i = 0; i < count; ++i) {
@@ -50,6 +55,7 @@ void Participant::Run(const Job& job, uint64_t request, const Turn& turn) {
     for (const Located& share : shares) {
       const bool has_run =
           (part.step == Part::Step::kRead && TryRead(ballot, share, turn)) ||
+          (part.step == Part::Step::kPause && TryPause(ballot, share, turn)) ||
           (part.step == Part::Step::kPrepare && TryPrepare(job, ballot, share, turn));
       if (!has_run) leaving.push_back(share.index);
     }
@@ -59,6 +65,7 @@ void Participant::Run(const Job& job, uint64_t request, const Turn& turn) {
   std::unique_lock in_order(deps_.primaries.arrival_mutex(), std::defer_lock);
   if (part.step == Part::Step::kLock) in_order.lock();
   for (const size_t index : leaving) RunAsJob(job, ballot, index, turn);
+  if (part.step == Part::Step::kRead && part.ticket != 0) Resume(part.ticket, turn);
   AnswerIfComplete(ballot, turn);
 }
 
@@ -79,7 +86,7 @@ std::optional<uint32_t> Participant::VnodeOf(const Share& share, const Turn& tur
 
 bool Participant::TryRead(Ballot& ballot, const Located& share, const Turn& turn) {
   SLOW_CHECK(deps_.stripes[share.stripe].mutex().IsHeld());
-  CHECK(ballot.part->step == Part::Step::kRead);
+  CHECK(Part::OnlyReads(ballot.part->step));
   Vote vote{Vote::What::kYes};
   for (const Share::Key& each : ballot.part->shares[share.index].keys) {
     const CachedRecord* const entry =
@@ -90,6 +97,34 @@ bool Participant::TryRead(Ballot& ballot, const Located& share, const Turn& turn
   }
   Cast(ballot, share.index, std::move(vote), turn);
   return true;
+}
+
+bool Participant::TryPause(Ballot& ballot, const Located& share, const Turn& turn) {
+  const Primary::Paused paused =
+      deps_.primaries[share.stripe].Pause({{ballot.part, &ballot.part->shares[share.index]},
+                                           ballot.part->ticket,
+                                           EntryId(ballot.id, share.index),
+                                           turn.loop},
+                                          turn);
+  if (paused == Primary::Paused::kRefused) Cast(ballot, share.index, {Vote::What::kConflict}, turn);
+  return paused != Primary::Paused::kNow || TryRead(ballot, share, turn);
+}
+
+void Participant::OnPaused(Ballot& ballot, uint32_t index, Outcome outcome, const Turn& turn) {
+  if (outcome != Outcome::kDone) return Cast(ballot, index, {Vote::What::kConflict}, turn);
+  const std::optional<uint32_t> vnode = VnodeOf(ballot.part->shares[index], turn);
+  if (!vnode.has_value()) return Cast(ballot, index, {Vote::What::kNotRun}, turn);
+  std::unique_lock lock(deps_.stripes.OfVnode(*vnode).mutex());
+  if (TryRead(ballot, {deps_.stripes.IndexOf(*vnode), index, *vnode}, turn)) return;
+  lock.unlock();
+  RunAsJob(*ballot.job, ballot, index, turn);
+}
+
+void Participant::Resume(uint64_t ticket, const Turn& turn) {
+  for (uint32_t stripe = 0; stripe < deps_.stripes.size(); ++stripe) {
+    std::lock_guard lock(deps_.stripes[stripe].mutex());
+    deps_.primaries[stripe].Resume(ticket, turn);
+  }
 }
 
 bool Participant::TryPrepare(const Job& job, const Ballot& ballot, const Located& share,
@@ -125,8 +160,10 @@ void Participant::OnHandover(Outbox::Handover&& handover, const Turn& turn) {
   if (next == ballots_.begin()) return;
   Ballot& ballot = std::prev(next)->second;
   const uint64_t index = EntryIndex(ballot.id, handover.request);
-  if (index < ballot.votes.size())
-    OnResult(ballot, index, JobResult::Of(std::move(handover)), turn);
+  if (index >= ballot.votes.size()) return;
+  if (ballot.part->step == Part::Step::kPause)
+    return OnPaused(ballot, static_cast<uint32_t>(index), handover.outcome, turn);
+  OnResult(ballot, index, JobResult::Of(std::move(handover)), turn);
 }
 
 void Participant::OnResult(Ballot& ballot, size_t index, const JobResult& result,

@@ -12,6 +12,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -45,7 +46,7 @@ class Participant {
 
   // The answer comes as a Handover for `request`.
   void Run(const Job& job, uint64_t request, const Turn& turn);
-  // Of a share that was prepared at once.
+  // Of a share that was prepared at once, or has waited for its pause.
   void OnHandover(Outbox::Handover&& handover, const Turn& turn);
 
  private:
@@ -53,20 +54,24 @@ class Participant {
     uint64_t id = 0;  // of its first share
     uint64_t request = 0;
     std::shared_ptr<const Part> part;
-    std::vector<Vote> votes;  // by share
-    size_t open = 0;          // shares, and the pass
-    size_t bytes = 0;         // of records
-    uint64_t after = 0;       // see JobResult
+    std::vector<Vote> votes;      // by share
+    size_t open = 0;              // shares, and the pass
+    size_t bytes = 0;             // of records
+    uint64_t after = 0;           // see JobResult
+    std::optional<Job> job = {};  // kPause: its terms, for a share that has to run by itself later
   };
   struct Located {
     uint32_t stripe = 0, index = 0, vnode = 0;
   };
 
   std::optional<uint32_t> VnodeOf(const Share& share, const Turn& turn);
-  // REQUIRES, for these two: the stripe's lock
+  // REQUIRES, for these three: the stripe's lock
   bool TryRead(Ballot& ballot, const Located& share, const Turn& turn);
+  bool TryPause(Ballot& ballot, const Located& share, const Turn& turn);
   bool TryPrepare(const Job& job, const Ballot& ballot, const Located& share, const Turn& turn);
   void RunAsJob(const Job& job, Ballot& ballot, size_t index, const Turn& turn);
+  void OnPaused(Ballot& ballot, uint32_t index, Outcome outcome, const Turn& turn);
+  void Resume(uint64_t ticket, const Turn& turn);
   void OnResult(Ballot& ballot, size_t index, const JobResult& result, const Turn& turn);
   void Cast(Ballot& ballot, size_t index, Vote vote, const Turn& turn);
   void AnswerIfComplete(Ballot& ballot, const Turn& turn);

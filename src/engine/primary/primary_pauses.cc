@@ -1,0 +1,147 @@
+// How a primary pauses the writes of keys for a transaction that only reads them
+// (docs/internals/transactions.md, "Reads of busy keys"). A pause promises nothing. It only makes
+// the reader's validation likely to succeed, so it may end at any time.
+//
+// A write waits for the readers up to the latest ticket that it meets, and later readers wait for
+// the write. So writes do not starve, and a reader waits only for earlier ones, at any primary.
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "primary/primary.h"
+#include "request/part.h"
+
+namespace kindred {
+
+namespace {
+
+// No pause lasts longer, and no write waits longer for readers.
+constexpr uint64_t kReadPauseMs = 50;
+// Of one stripe, as each write searches them. Further readers take locks.
+constexpr size_t kPausedKeysMax = 512;
+
+bool HasAnyOf(const Share& share, std::span<CachedRecord* const> entries) {
+  return std::ranges::any_of(entries, [&share](const CachedRecord* entry) {
+    return std::ranges::find(share.keys, entry->key(), &Share::Key::key) != share.keys.end();
+  });
+}
+
+bool BatchMayWrite(const Operations& batch) {
+  return std::ranges::any_of(
+      batch, [](const OperationPtr& each) { return each->job.commands->MayWrite(); });
+}
+
+}  // namespace
+
+Primary::Paused Primary::Pause(ReadPause pause, const Turn& turn) {
+  SLOW_CHECK(stripe_.mutex().IsHeld());
+  size_t keys = pause.share->keys.size();
+  for (const ReadPause& each : pauses_) keys += each.share->keys.size();
+  const Paused paused = keys > kPausedKeysMax ? Paused::kRefused : StateOf(pause);
+  if (paused == Paused::kRefused) return paused;
+  if (paused == Paused::kNow) pause.request = 0;
+  pause.until_ms = turn.now_ms + kReadPauseMs;
+  pauses_.push_back(std::move(pause));
+  return paused;
+}
+
+void Primary::Resume(uint64_t ticket, const Turn& turn) {
+  SLOW_CHECK(stripe_.mutex().IsHeld());
+  if (std::ranges::count(pauses_, ticket, &ReadPause::ticket) == 0) return;
+  for (ReadPause& each : pauses_) {
+    if (each.ticket == ticket) each.until_ms = 0;
+  }
+  Drain(turn);
+}
+
+// A reader does not wait for a transaction, whose other shares may be queued behind paused writes.
+Primary::Paused Primary::StateOf(const ReadPause& pause) {
+  const Rules& rules = parts_.settings.rules;
+  bool waits = false, meets_transaction = false;
+  for (const Share::Key& key : pause.share->keys) {
+    CachedRecord* const entry = stripe_.Borrow(key.key);
+    if (entry == nullptr || entry->pins == 0) continue;
+    for (const UndecidedGroup& group : stripe_.UndecidedOf(*entry))
+      meets_transaction = meets_transaction || !group->decision.empty();
+    waits = waits || entry->is_claimed;
+    for (const Work* work : HoldersOf({{entry}})) {
+      const bool is_first = work->state != State::kPaused ||
+                            work->batch.front()->last_reader < pause.ticket ||
+                            Sabotaged(rules.readers_in_order);
+      waits = waits || (is_first && BatchMayWrite(work->batch));
+    }
+  }
+  if (meets_transaction && !Sabotaged(rules.readers_give_way)) return Paused::kRefused;
+  return waits ? Paused::kLater : Paused::kNow;
+}
+
+bool Primary::IsPaused(std::span<CachedRecord* const> entries, uint64_t last_reader) const {
+  return std::ranges::any_of(pauses_, [&](const ReadPause& each) {
+    return each.ticket <= last_reader && HasAnyOf(*each.share, entries);
+  });
+}
+
+bool Primary::IsOver(uint64_t pause_until_ms, const Turn& turn) const {
+  return pause_until_ms <= (Sabotaged(parts_.settings.rules.pauses_end) ? 0 : turn.now_ms);
+}
+
+bool Primary::AwaitsReaders(Work& work, const Turn& turn) {
+  Operation& first = *work.batch.front();
+  if (pauses_.empty() || !first.concludes.empty() || !first.job.commands->decision.empty() ||
+      first.job.commands->ReadRecords() || !BatchMayWrite(work.batch))
+    return false;
+  if (first.last_reader == 0) {
+    for (const ReadPause& each : pauses_) {
+      if (HasAnyOf(*each.share, work.base.entries()))
+        first.last_reader = std::max(first.last_reader, each.ticket);
+    }
+    if (Sabotaged(parts_.settings.rules.writes_between_reads)) first.last_reader = UINT64_MAX;
+    first.paused_until_ms = turn.now_ms + kReadPauseMs;
+  }
+  if (IsOver(first.paused_until_ms, turn) || !IsPaused(work.base.entries(), first.last_reader))
+    return false;
+  work.state = State::kPaused;
+  paused_works_.push_back(work.number);
+  return true;
+}
+
+// Without a lease, a reader has to queue behind the writes that it has paused.
+void Primary::MakeWayFor(const Operation& operation) {
+  const Commands& commands = *operation.job.commands;
+  if (paused_works_.empty() || !commands.decision.empty() || !commands.ReadRecords()) return;
+  for (Work* work : HoldersOf(operation.entries)) work->batch.front()->paused_until_ms = 0;
+}
+
+// The writes return to the front of their queues, so that those behind them join their batch.
+void Primary::EndPauses(const Turn& turn) {
+  std::erase_if(pauses_, [&](const ReadPause& each) {
+    if (!IsOver(each.until_ms, turn)) return false;
+    if (each.request != 0)
+      turn.out->handovers.push_back({each.loop, each.request, Outcome::kRefused, 0, {}});
+    return true;
+  });
+  std::erase_if(paused_works_, [&](uint64_t number) {
+    const auto found = works_.find(number);
+    if (found == works_.end()) return true;
+    Work& work = *found->second;
+    const Operation& first = *work.batch.front();
+    if (!IsOver(first.paused_until_ms, turn) && IsPaused(work.base.entries(), first.last_reader))
+      return false;
+    std::for_each(work.batch.rbegin(), work.batch.rend(), [this](const OperationPtr& each) {
+      if (!each->answered) queues_.AddFirst(each);
+    });
+    End(work);
+    return true;
+  });
+}
+
+void Primary::AnswerReaders(const Turn& turn) {
+  for (ReadPause& each : pauses_) {
+    const Paused paused = each.request == 0 ? Paused::kLater : StateOf(each);
+    if (paused == Paused::kLater) continue;
+    const Outcome outcome = paused == Paused::kNow ? Outcome::kDone : Outcome::kRefused;
+    turn.out->handovers.push_back({each.loop, std::exchange(each.request, 0), outcome, 0, {}});
+  }
+}
+
+}  // namespace kindred
