@@ -30,6 +30,7 @@ import report  # noqa: E402
 import rows as all_rows  # noqa: E402
 import servers  # noqa: E402
 import transaction_load  # noqa: E402
+import wide_read_load  # noqa: E402
 from servers import kindred  # noqa: E402
 
 TURNS = 4  # of each side in a row of a round: the machine's speed changes while it is measured
@@ -105,7 +106,7 @@ def measure(rows, rounds, options, results):
 
 
 def _tool_of(work):
-    tools = (cache_load, cold_load, collection_load, pipeline_load, transaction_load)
+    tools = (cache_load, cold_load, collection_load, pipeline_load, transaction_load, wide_read_load)
     return next((tool for tool in tools if tool.runs(work)), load)
 
 

@@ -209,7 +209,7 @@ def _redis_benchmark(group, work, seconds, rate):
     rate = rate or (WORDS_WARM_UP_RATE if work.words else WARM_UP_RATE)
     requests = round(max(rate * seconds, CONNECTIONS * work.pipeline) / processes)
     parsed = [parse_csv(text)
-              for text in _run_together(_redis_benchmark_commands(group, work, requests), group)]
+              for text in run_together(_redis_benchmark_commands(group, work, requests), group)]
     # The slowest process decides: sums of rates would leave out that the others had already ended.
     figures = Figures(rate=processes * min(row.rate for row in parsed),
                       p50_ms=max(row.p50_ms for row in parsed),
@@ -222,7 +222,7 @@ def _parts(total, count):
     return [total // count + (1 if i < total % count else 0) for i in range(count)]
 
 
-def _run_together(commands, group):
+def run_together(commands, group):
     processes = [subprocess.Popen(command, text=True, stdout=subprocess.PIPE,
                                   stderr=subprocess.PIPE) for command in commands]
     try:

@@ -9,6 +9,7 @@ from collection_load import key_of
 from load import Data, Work
 from pipeline_load import UNITS
 from transaction_load import SHAPES
+from wide_read_load import COUNTERS, SCANS
 
 PIPELINES = (1, 16)
 STORED_KEYS = 2_000_000  # where absent keys are read and new ones written
@@ -45,6 +46,7 @@ def usual(keys, wait, quick=False, kvrocks=False):
     for a replica. A quick run has the same few keys everywhere, so its rows share their servers."""
     data = Data(keys)
     yield from _one_node(data)
+    yield from _scans(data)
     yield from _three_nodes(data, wait)
     yield from _scripts(data)
     yield from _multi_key(data)
@@ -133,6 +135,12 @@ def beside_itself(keys, wait, quick=False):
     yield row("strict order, SET", "kindred_three_strict", Work("set", 16, data, "kindred_load"), 0.7)
     for pipeline in PIPELINES:
         yield row("GET on six nodes", "kindred_six", Work("get", pipeline, data))
+    for nodes in ("three", "five"):
+        for command in ("MGET", "EXISTS"):
+            work = Work(f"{command} of {len(COUNTERS)} busy counters", 1, data, "wide read",
+                        words=(command,))
+            yield Row(f"beside itself, atomic {work.command} on {nodes} nodes", f"kindred_{nodes}",
+                      work, f"kindred_{nodes}_not_atomic", work, 0.6)
 
     def new_keys(tool, *options):
         return Work(" ".join(["SET of new keys", *options]), 16, data, tool, absent=True,
@@ -229,6 +237,13 @@ def _three_nodes(data, wait):
         put = Work("set", pipeline, data, "kindred_load")
         yield Row("three nodes, SET; the cluster's without waiting",
                   "kindred_three", put, "redis_cluster", put)
+
+
+def _scans(data):
+    for name in SCANS:
+        work = Work(name, 1, data, "wide read", words=("SCAN",))
+        yield Row(f"keys that {name} lists on three nodes", "kindred_three", work, "redis_memory",
+                  work, 0.2)
 
 
 def _scripts(data):

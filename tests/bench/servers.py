@@ -230,6 +230,15 @@ def kindred_three(folder, _keys, *arguments):
     return Group(kindred.Cluster(folder, 3, ("--threads", threads, *arguments)).start())
 
 
+def kindred_five(folder, _keys, *arguments):
+    threads = max(1, (os.cpu_count() or 1) // 5)
+    return Group(kindred.Cluster(folder, 5, ("--threads", threads, *arguments)).start())
+
+
+def kindred_five_not_atomic(folder, keys):
+    return kindred_five(folder, keys, "--atomic-multi-key", "no")
+
+
 def kindred_six(folder, _keys):
     threads = max(1, (os.cpu_count() or 1) // 6)
     return Group(kindred.Cluster(folder, 6, ("--threads", threads)).start())
@@ -280,6 +289,8 @@ SERVERS = {
     "kindred_little": (kindred_little, "Kindred, one node, cache of a tenth"),
     "kindred_cold": (kindred_cold, "Kindred, one node, 64 MB of cache"),
     "kindred_three": (kindred_three, "Kindred, three nodes"),
+    "kindred_five": (kindred_five, "Kindred, five nodes"),
+    "kindred_five_not_atomic": (kindred_five_not_atomic, "Kindred, five nodes, atomic-multi-key no"),
     "kindred_six": (kindred_six, "Kindred, six nodes"),
     "kindred_three_strict": (kindred_three_strict, "Kindred, three nodes, pipeline-order strict"),
     "kindred_three_full": (kindred_three_full, "Kindred, three nodes, at maxmemory"),

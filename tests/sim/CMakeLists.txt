@@ -80,6 +80,9 @@ kindred_test(soak_outages soak 2400 ${CMAKE_COMMAND} -E env OUTAGE_SEEDS=1000
 kindred_test(soak_one_moment soak 2400 ${CMAKE_COMMAND} -E env MOMENT_SEEDS=200
   $<TARGET_FILE:sim_test> --gtest_filter=OneMoment.*)
 
+kindred_test(soak_wide_reads soak 2400 ${CMAKE_COMMAND} -E env READ_SEEDS=1000
+  $<TARGET_FILE:sim_test> --gtest_filter=WideReads.*)
+
 # SNAPSHOT_SEEDS in the environment runs more seeds.
 kindred_test(sim_snapshots sim 1200 sim_test --gtest_filter=Snapshots.*)
 kindred_test(soak_snapshot_sabotages soak 1200 sim_test --gtest_filter=SnapshotSabotage.*)

@@ -55,6 +55,18 @@ TEST(Part, AShareHasEachKeyOnceAndDoesSomethingWithIt) {
   EXPECT_FALSE(Part::Decode(part.Encode()).has_value());
 }
 
+TEST(Part, APauseNeedsATicketWhichOnlyReadsHave) {
+  const Share share{{Share::Key{RecordKeyOf({1, 2, 3, "k"})}}};
+  const auto decoded = [&share](Part::Step step, uint64_t ticket) {
+    return Part::Decode(Part{step, {share}, ticket}.Encode());
+  };
+  EXPECT_EQ(decoded(Part::Step::kPause, 7).value_or(Part()).ticket, 7U);
+  EXPECT_EQ(decoded(Part::Step::kRead, 7).value_or(Part()).ticket, 7U);
+  EXPECT_FALSE(decoded(Part::Step::kPause, 0).has_value());
+  EXPECT_FALSE(decoded(Part::Step::kPause, UINT64_MAX).has_value());
+  EXPECT_FALSE(decoded(Part::Step::kLock, 7).has_value());
+}
+
 TEST(Vote, OneThatIsCutShortOrDoesNotFitItsShareIsUnknown) {
   std::string bytes;
   ByteWriter out(&bytes);
