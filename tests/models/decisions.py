@@ -24,6 +24,15 @@ A second model, Flush, has one flush among such transactions (docs/internals/flu
   F2  Meanwhile they take no share from an *absent* node, which the flush has not reached.
   F3  A primary refuses a share whose decision was named at or below its watermark.
   F4  The flush is repeated if a node has named or taken a version above the watermark before it has installed that. Only a lapsed hold allows this.
+
+A third model, Part, has the shares of one part at three replicas. Each stores them as one *record*, and the primary counts them in one *tally*.
+Each key has its own lock, and a crash keeps any prefix of the log that has all synced batches.
+
+  P1  The batch that concludes some of the shares rewrites the record without them.
+  P2  The record is deleted only with its last share.
+  P3  A rewrite is computed and queued in one step, as the holders of different locks rewrite the same record.
+  P4  The tally counts only an answer that takes all of its shares. After any other, each share counts by itself.
+  P5  An answer waits until the record is synced.
 """
 import random
 import sys
@@ -452,6 +461,69 @@ class Flush(World):
             self.flushes += 1
 
 
+class Part(World):
+    """A batch is a dict of the entries that it sets. The transaction is done, and its keys are deleted afterwards."""
+    RULES = ('P1', 'P2', 'P3', 'P4', 'P5')
+
+    def __init__(self, seed, without=None):
+        super().__init__(seed, None)
+        self.rules = set(self.RULES) - {without}
+        self.logs, self.synced, self.live = [[], [], []], [0, 0, 0], [set(), set(), set()]
+        self.tally, self.own_tallies, self.prepared = set(), None, set()
+        for node in range(3):
+            self.spawn(self.keep(node), None, self.delay())
+        self.run(20000)
+
+    def keep(self, node):
+        taken = {key for key in KEYS if self.rnd.random() < 0.9}
+        self.live[node] = set(taken)
+        self.logs[node].append({'record': taken})
+        if 'P5' in self.rules:
+            yield self.delay()
+            self.synced[node] = 1
+        self.count_answer(node, taken)
+        self.check_crashes()
+        yield 100
+        together = {key for key in taken if self.rnd.random() < 0.5}
+        for keys in [together, *({key} for key in taken - together)]:
+            self.spawn(self.conclude(node, keys), None, self.delay())
+
+    def count_answer(self, node, taken):
+        if self.own_tallies is None and (taken == set(KEYS) or 'P4' not in self.rules):
+            self.tally.add(node)
+        else:
+            self.own_tallies = self.own_tallies or [set(self.tally) for _ in KEYS]
+            for key in taken:
+                self.own_tallies[key].add(node)
+        self.prepared = {key for key in KEYS if len(self.own_tallies[key] if self.own_tallies else self.tally) > 1}
+
+    def conclude(self, node, keys):
+        batch = dict.fromkeys(keys, 'shown')
+        self.live[node] -= keys
+        if 'P1' in self.rules or not self.live[node]:
+            batch['record'] = set(self.live[node]) if 'P2' in self.rules else set()
+        if 'P3' not in self.rules:
+            yield self.delay()
+        self.logs[node].append(batch)
+        yield self.delay()
+        self.logs[node].append(dict.fromkeys(keys, 'deleted'))
+        self.check_crashes()
+
+    def check_crashes(self):
+        copies = dict.fromkeys(KEYS, 0)
+        for log, synced in zip(self.logs, self.synced):
+            disks = [{'record': set()}]
+            for batch in log:
+                disks.append(disks[-1] | batch)
+            for key in KEYS:
+                copies[key] += all(key in disk or key in disk['record'] for disk in disks[synced:])
+                if any(disk.get(key) == 'deleted' and key in disk['record'] for disk in disks):
+                    self.wrong = f'a share brings key {key} back'
+        for key in self.prepared:
+            if copies[key] < 2:
+                self.wrong = f'the prepared share of key {key} has no majority'
+
+
 def main():
     seeds = int(sys.argv[1]) if len(sys.argv) > 1 else 300
     worlds = [run(seed) for seed in range(seeds)]
@@ -460,11 +532,12 @@ def main():
     passed_over = sum(world.passed_over for world in worlds)
     print(f'{passed_over} collections have not waited for a node that was down')
     failed = bool(wrong) or not passed_over
-    wrong = [(seed, world.wrong) for seed in range(seeds) if (world := Flush(seed)).wrong]
-    print(f'{seeds} flushes, {len(wrong)} wrong {wrong[:3]}')
-    failed |= bool(wrong)
-    for rule in RULES + Flush.RULES:
-        model = run if rule in RULES else Flush
+    for model, name in (Flush, 'flushes'), (Part, 'parts'):
+        wrong = [(seed, world.wrong) for seed in range(seeds) if (world := model(seed)).wrong]
+        print(f'{seeds} {name}, {len(wrong)} wrong {wrong[:3]}')
+        failed |= bool(wrong)
+    for rule in RULES + Flush.RULES + Part.RULES:
+        model = {'T': run, 'F': Flush, 'P': Part}[rule[0]]
         caught = next((f'seed {seed}: {w.wrong}' for seed in range(10 * seeds) if (w := model(seed, rule)).wrong), 'NOT CAUGHT')
         print(f'without {rule}: {caught}')
         failed |= caught == 'NOT CAUGHT'
