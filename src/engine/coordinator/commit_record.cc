@@ -1,6 +1,6 @@
 #include "coordinator/commit_record.h"
 
-#include <mutex>
+#include <functional>
 #include <set>
 #include <utility>
 #include <vector>
@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "coordinator/concluder.h"
 #include "loop/held_records.h"
+#include "loop/share_pass.h"
 #include "request/decision_key.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
@@ -45,10 +46,9 @@ std::set<Peer> ReplicasOfAll(CommitRecord::Keys keys, const ClusterView& view) {
 // LOCAL show a client its own writes.
 void ShowOwnCopy(Stripe& stripe, const std::string& key, const std::string& decision,
                  uint64_t own_actor) {
-  std::lock_guard lock(stripe.mutex());
-  const std::vector<UndecidedGroup> groups = stripe.undecided().Of(key);
-  if (groups.size() != 1 || groups.front()->decision != decision) return;
-  const Guarded& share = *groups.front();
+  const UndecidedGroup only = stripe.undecided().OnlyOf(key);
+  if (only == nullptr || only->decision != decision) return;
+  const Guarded& share = *only;
   if (share.items.front().key != key || NameOf(share).actor == own_actor) return;
   HeldRecords held;
   absl::InlinedVector<bool, 8> are_settled;
@@ -141,9 +141,10 @@ void CommitRecord::Close(Keys keys, bool is_committed, const Turn& turn) {
   }
   parts_.concluder.OnVerdict(verdict, turn);
   if (!is_committed || keys.size() > kShownAtOnceKeysMax) return;
-  for (const std::string& key : keys)
-    ShowOwnCopy(parts_.stripes.OfVnode(view.VnodeOfRecordKey(key)), key, verdict.decision,
-                parts_.clock.actor());
+  const auto show = [&](Stripe& stripe, const std::string& key) {
+    ShowOwnCopy(stripe, key, verdict.decision, parts_.clock.actor());
+  };
+  SharePass(parts_.stripes).VisitEach(keys, view, std::identity(), show);
 }
 
 }  // namespace kindred

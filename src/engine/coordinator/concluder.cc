@@ -138,15 +138,7 @@ void Concluder::OnVerdict(const Verdict& verdict, const Turn& turn) {
   SLOW_CHECK(Stripe::Mutex::IsNoneHeld());
   parts_.decisions.Learn(verdict.decision, verdict.done);
   if (std::ranges::find(verdicts_, verdict.decision, &Verdict::decision) != verdicts_.end()) return;
-  size_t keys_left = kShownKeysMax;
-  bool is_whole = true;
-  for (uint32_t index = 0; index < parts_.stripes.size(); ++index) {
-    Stripe& stripe = parts_.stripes[index];
-    Primary& primary = parts_.primaries[index];
-    std::lock_guard lock(stripe.mutex());
-    is_whole = primary.OnVerdict(verdict, &keys_left, turn) && is_whole;
-  }
-  if (!is_whole) verdicts_.push_back(verdict);
+  if (!parts_.primaries.OnVerdict(verdict, kShownKeysMax, turn)) verdicts_.push_back(verdict);
   TickDoubts(turn);
 }
 

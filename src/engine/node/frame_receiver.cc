@@ -6,6 +6,7 @@
 #include <string>
 
 #include "loop/key_prefetcher.h"
+#include "loop/share_pass.h"
 #include "message/frame_entries.h"
 #include "replica/replica.h"
 #include "replica/valid_messages.h"
@@ -90,7 +91,14 @@ void FrameReceiver::Apply(Peer from, LinkId link, bool is_framed, const Turn& tu
     for (const Entry& entry : entries) GuardOne(stripe, entry, turn);
     CommitBatch(turn);  // under the lock, or two versions of a key could reach the log out of order
   };
-  VisitByStripe(entries_, deps_.stripes, *turn.view, key_of, fetch, guard);
+  if (std::ranges::all_of(entries_,
+                          [](const Entry& each) { return each.write->decision.empty(); })) {
+    VisitByStripe(entries_, deps_.stripes, *turn.view, key_of, fetch, guard);
+  } else {
+    SharePass pass(deps_.stripes, deps_.cluster, deps_.rules);
+    const uint64_t logged = pass.Visit(entries_, *turn.view, key_of, fetch, guard);
+    if (!Sabotaged(deps_.rules.sync_parts)) after_ = std::max(after_, logged);
+  }
   entries_.clear();
   if (to_reader) {  // while the ack waits for the disk
     AckFrame heard{.id = ack_.id, .taken = ack_.taken, .heard = true};

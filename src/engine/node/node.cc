@@ -293,10 +293,10 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
             },
             [&](Replicate& m) { OnReplicateMessage(from, link, m, turn); },
             [&](Prepare& m) { OnPrepareMessage(from, link, std::move(m), turn); },
-            [&](GroupDecided& m) { OnGroupDecided(m, turn); },
-            [&](VerdictFrame& m) {
-              for (const GroupDecided& each : m.shares) OnGroupDecided(each, turn);
+            [&](GroupDecided& m) {
+              OnGroupsDecided({&m, 1}, turn);
             },
+            [&](VerdictFrame& m) { OnGroupsDecided(m.shares, turn); },
             [&](GroupAsk& m) { OnGroupAskMessage(link, m, turn); },
             [&](GroupTell& m) {
               WithPrimary(m.id, [&](Primary& primary) { primary.OnGroupTell(std::move(m), turn); });
@@ -565,6 +565,8 @@ void Node::OnSynced(uint64_t round, uint64_t now_ms) {
   const Turn turn = TurnAt(now_ms);
   if ((round & kRoundBit) == 0) {
     waits_.OnEnded(round, turn);
+  } else if ((round & kFrameBit) != 0) {
+    shared_.primaries().OnSynced(round, turn);
   } else {
     WithPrimary(round, [&](Primary& primary) { primary.OnSynced(round, turn); });
   }

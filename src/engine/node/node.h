@@ -178,7 +178,8 @@ class Node {
   void OnNack(Peer from, const Nack& nack, const Turn& turn);
   void OnAckFrame(Peer from, const AckFrame& ack, const Turn& turn);
   void OnGroupAskMessage(LinkId link, const GroupAsk& ask, const Turn& turn);
-  void OnGroupDecided(const GroupDecided& decided, const Turn& turn);
+  void OnGroupsDecided(std::span<const GroupDecided> groups, const Turn& turn);
+  void ShowDecided(Stripe& stripe, const GroupDecided& decided);  // under its lock
   void OnReplicateMessage(Peer from, LinkId link, const Replicate& replicate, const Turn& turn);
   void AnswerLinkAt(uint64_t at_us, LinkId link, Answered&& answered, const Turn& turn);
   void OnPrepareMessage(Peer from, LinkId link, Prepare prepare, const Turn& turn);

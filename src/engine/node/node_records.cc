@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "loop/key_prefetcher.h"
+#include "loop/share_pass.h"
 #include "message/frame_entries.h"
 #include "node/node.h"
 #include "replica/replica.h"
@@ -154,17 +155,25 @@ void Node::OnGroupAskMessage(LinkId link, const GroupAsk& ask, const Turn& turn)
   AnswerLink(link, OnGroupAsk(stripe, ask), turn);
 }
 
-void Node::OnGroupDecided(const GroupDecided& decided, const Turn& turn) {
-  Stripe& stripe = shared_.stripes().OfVnode(turn.view->VnodeOfRecordKey(decided.key));
-  std::lock_guard lock(stripe.mutex());
-  const auto later = [&] { return [this, decided](const Turn& t) { OnGroupDecided(decided, t); }; };
+void Node::OnGroupsDecided(std::span<const GroupDecided> groups, const Turn& turn) {
+  const auto key_of = [](const GroupDecided& each) -> std::string_view { return each.key; };
+  const auto show = [this](Stripe& stripe, const GroupDecided& each) { ShowDecided(stripe, each); };
+  SharePass(shared_.stripes()).VisitEach(groups, *turn.view, key_of, show);
+}
+
+void Node::ShowDecided(Stripe& stripe, const GroupDecided& decided) {
+  const auto later = [&] {
+    return [this, decided](const Turn& then) { OnGroupsDecided({&decided, 1}, then); };
+  };
   // The group itself may still wait for its records.
   if (loader_.IsLoading(decided.key) && loader_.FindOrDefer(stripe, decided.key, later) == nullptr)
     return;
   stripe.DropConcluded(decided.concluded);
   const UndecidedGroup group = stripe.undecided().Find(decided.key, decided.dot);
   if (group == nullptr) return;
-  const auto held = loader_.FindGroupInOrder(stripe, KeysOf(*group), later);
+  const auto held = group->items.size() == 1
+                        ? loader_.FindAllOrDefer(stripe, {&decided.key, 1}, later)
+                        : loader_.FindGroupInOrder(stripe, KeysOf(*group), later);
   if (!held.has_value()) return;
   absl::InlinedVector<bool, 8> were_settled;
   for (const CachedRecord* entry : held->entries()) were_settled.push_back(entry->settled);

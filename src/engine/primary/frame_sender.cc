@@ -24,6 +24,18 @@ bool IsSentTo(Peer peer, const WriteQuorum& quorum) {
   return (quorum.sent & quorum.replicas.BitOf(peer)) != 0;
 }
 
+// For the frame's last write.
+void JoinPartTally(SentFrame& frame, const std::string& decision) {
+  SentFrame::Write& share = frame.writes.back();
+  const auto known = std::ranges::find_if(frame.parts, [&](const PartTally& part) {
+    return &part.answers.quorum() == share.quorum && part.decision == decision;
+  });
+  share.part = known != frame.parts.end()
+                   ? &*known
+                   : &frame.parts.emplace_front(PartTally{decision, WriteTally(share.quorum)});
+  share.part->shares.push_back(static_cast<uint16_t>(frame.writes.size() - 1));
+}
+
 }  // namespace
 
 FrameSender::FrameSender(const PrimaryParts& parts, uint32_t loop)
@@ -89,6 +101,7 @@ Changes::Place FrameSender::Add(const Write& write, const Turn& turn) {
   }
   const WriteQuorum& quorum = QuorumIn(frame, write.replicas, turn);
   Changes::Place place = Enter(frame.sent, quorum, write);
+  if (write.joins_part) JoinPartTally(*frame.sent, write.message.decision);
   AppendWrite(place.index, write.message, write.patches, &frame.entries);
   ByteWriter(&frame.history).Bytes(write.message.history);
   frame.ends.emplace_back(frame.entries.size(), frame.history.size());

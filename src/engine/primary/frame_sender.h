@@ -29,6 +29,7 @@ class FrameSender {
     uint32_t slot;  // see SentFrame::Write, as for the next two
     const void *pending, *record;
     absl::FunctionRef<bool(size_t key)> is_in_step;  // then it need not be looked up with each ack
+    bool joins_part = false;                         // it is counted in a PartTally
   };
 
   FrameSender(const PrimaryParts& parts, uint32_t loop);

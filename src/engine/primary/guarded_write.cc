@@ -59,8 +59,10 @@ void GuardedWrite::Send(Guarded& message, std::span<const Change> patches,
   const auto is_in_step = [this](size_t i) {
     return keys_[i].generation != 0 && keys_[i].generation == deps_.node.generations.Of(vnode_);
   };
+  const bool joins_part = deps_.stripe.group_batch() != nullptr;
   place_ = deps_.senders[turn.loop].Add(
-      {message, patches, replicas, vnode_, slot, this, entries_.front(), is_in_step}, turn);
+      {message, patches, replicas, vnode_, slot, this, entries_.front(), is_in_step, joins_part},
+      turn);
   tally_ = WriteTally(place_.frame->writes[place_.index].quorum);
   LogOwn(message, patches);
   SLOW_CHECK(!IsShown() || Excused(rules.own_copy_last));  // rule 4
@@ -88,7 +90,9 @@ void GuardedWrite::LogOwn(Guarded& message, std::span<const Change> patches) {
   if (!last) {
     deps_.stripe.ShowGroup(entries_, *message_);
   } else if (replicas().size() > 1 || !message_->decision.empty()) {
-    sequence_ = deps_.stripe.LogEntry(entries_, message_, patches);
+    deps_.stripe.LogEntry(entries_, message_, patches, &sequence_);
+    if (PartTally* const part = place_.frame->writes[place_.index].part)
+      deps_.stripe.group_batch()->ReportTo(&part->sequence);
   }
 }
 
@@ -217,7 +221,7 @@ void GuardedWrite::Settle(const Turn& turn) {
   }
   if (is_kept_aside_) TellReplicas(message_->concluded, turn);
   if (kept_ && Sabotaged(deps_.node.settings.rules.forget_shares))
-    deps_.stripe.LogEntry(entries_, message_);
+    deps_.stripe.LogEntry(entries_, message_, {}, nullptr);
 }
 
 void GuardedWrite::TellReplicas(const std::vector<Dot>& concluded, const Turn& turn) const {

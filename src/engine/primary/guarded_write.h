@@ -61,6 +61,7 @@ class GuardedWrite {
 
   void OnAck(Peer from) { tally_.AddAck(from); }
   void OnHeard(Peer from) { tally_.AddHeard(from); }
+  void OnAnswers(const WriteTally& of_part) { tally_.AddAll(of_part); }
   void OnNack(Peer from) { tally_.AddNack(from); }
   // The replica has not got the value that a part or a marker was made for. True: it is sent the
   // whole.

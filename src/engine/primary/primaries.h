@@ -23,6 +23,7 @@ class Primaries {
   Primary& operator[](uint32_t stripe) { return *primaries_[stripe]; }
   Primary& OfVnode(uint32_t vnode) { return *primaries_[parts_.stripes.IndexOf(vnode)]; }
 
+  const ClusterState& cluster() const { return parts_.cluster; }
   FrameSender& SenderOf(uint32_t loop) { return senders_[loop]; }
 
   // Held while a part queues for locks, so that two parts have the same order in all queues.
@@ -32,6 +33,10 @@ class Primaries {
   // Answers to the writes of a frame. REQUIRES: no stripe's lock is held.
   void OnAck(Peer from, const AckFrame& ack, const Turn& turn);
   void OnNack(Peer from, const Nack& nack, const Turn& turn);
+  // The own log has the part of the share with this id. Likewise.
+  void OnSynced(uint64_t id, const Turn& turn);
+  // Concludes a transaction's shares, up to about so many keys. False: some are left. Likewise.
+  bool OnVerdict(const Verdict& verdict, size_t keys_max, const Turn& turn);
 
   // Calls act(stripe, primary) for the stripes whose time this loop keeps, each under its lock.
   template <typename Act>
@@ -44,6 +49,12 @@ class Primaries {
   }
 
  private:
+  void CountAck(Peer from, const AckFrame& ack, const Changes::Place& first, PartTally& part,
+                const Turn& turn);
+  void TellShares(const SentFrame& frame, PartTally& part, const Turn& turn);
+  void Split(const SentFrame& frame, PartTally& part, const Turn& turn);
+  bool NeedsOwnAck(const SentFrame& frame, size_t index, bool vouches, const Turn& turn) const;
+
   const PrimaryParts parts_;
   std::mutex arrival_mutex_;
   std::vector<FrameSender> senders_;  // by loop

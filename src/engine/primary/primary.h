@@ -146,9 +146,14 @@ class Primary final : private HeldGrants::Owner {
   void OnAck(Peer from, const SentFrame& frame, size_t index, bool heard, const Standing* standing,
              const Turn& turn);
   void OnNack(Peer from, const Changes::Place& place, const Nack& nack, const Turn& turn);
+  // What the tally of a share's part has counted. True: the share has voted.
+  bool OnPartTally(const SentFrame& frame, size_t index, const Turn& turn);
   // What becomes of a transaction of which this primary may keep shares. They are shown as long
   // as `keys_left`, which counts down, is above 0. False: some are left for another call.
+  // Drain has to follow if it has_queues(), once the stripe's group batch is committed.
   bool OnVerdict(const Verdict& verdict, size_t* keys_left, const Turn& turn);
+  bool has_queues() const { return !queues_.empty(); }
+  void Drain(const Turn& turn);  // begins the works that can begin
   // Adds the decisions of the shares that are prepared and wait for their verdict.
   void ListPrepared(std::set<std::string>* decisions);
   // The decision cannot be looked up: refuses the commands that wait for its shares.
@@ -197,7 +202,6 @@ class Primary final : private HeldGrants::Owner {
   using State = WorkState;
 
   // --- a work's way (primary.cc)
-  void Drain(const Turn& turn);  // begins what can
   void Begin(const OperationPtr& first, const Turn& turn);
   void Start(Work& work, const Turn& turn);
   static void TakeReplicas(Work& work, const Turn& turn);

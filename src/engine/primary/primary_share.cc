@@ -164,6 +164,17 @@ bool Primary::GivesWay(const Commands& share, const CachedRecords& entries,
   return meets;
 }
 
+bool Primary::OnPartTally(const SentFrame& frame, size_t index, const Turn& turn) {
+  SLOW_CHECK(stripe_.mutex().IsHeld());
+  if (PendingWrite* const share = WriteAt(frame, index)) {
+    share->OnAnswers(frame.writes[index].part->answers);
+    EvaluateCommand(*share, turn);
+  }
+  if (const PendingWrite* const share = WriteAt(frame, index)) return share->command.answered;
+  Drain(turn);
+  return true;
+}
+
 // The keys are its own until then.
 void Primary::AwaitVerdict(PendingWrite& share, const Turn& turn) {
   CHECK(share.kept());
@@ -212,7 +223,6 @@ bool Primary::OnVerdict(const Verdict& verdict, size_t* keys_left, const Turn& t
     }
     EndWithoutQuorum(*share.work, Outcome::kUnknown, turn);
   });
-  Drain(turn);
   return is_whole;
 }
 

@@ -38,6 +38,11 @@ struct Rules {
   Rule check_reads = true;           // keys that get no part are checked when all parts are kept
   Rule vote_by_share = true;         // the answer to a part has each share's own vote
   Rule forget_shares = true;         // a stored share is deleted in the batch that commits it
+  Rule rewrite_parts = true;         // also from a part record that has other shares,
+  Rule keep_other_shares = true;     // which stay in it
+  Rule sync_parts = true;            // an ack waits for the batch with the part record
+  Rule parts_when_final = true;      // no part record is written before data format 6
+  Rule tally_whole_acks = true;      // a part's tally counts only acks of all its shares
   Rule prepare_all = true;           // a share of unknown outcome does not count as prepared
   Rule read_unless_blind = true;     // a key is not read only if all its commands overwrite it
   Rule queue_large = true;           // transactions wait for each other however many keys they have

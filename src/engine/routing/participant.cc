@@ -8,6 +8,7 @@
 #include "loop/job_ids.h"
 #include "loop/key_prefetcher.h"
 #include "loop/record_loader.h"
+#include "loop/share_pass.h"
 #include "primary/primaries.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
@@ -60,7 +61,8 @@ void Participant::Run(const Job& job, uint64_t request, const Turn& turn) {
       if (!has_run) leaving.push_back(share.index);
     }
   };
-  VisitByStripe(located, deps_.stripes, *turn.view, key_of, fetch, run);
+  SharePass(deps_.stripes, deps_.primaries.cluster(), deps_.settings.rules)
+      .Visit(located, *turn.view, key_of, fetch, run);
 
   std::unique_lock in_order(deps_.primaries.arrival_mutex(), std::defer_lock);
   if (part.step == Part::Step::kLock) in_order.lock();

@@ -32,9 +32,8 @@ SnapshotRead ReadOfPrefix(uint64_t snapshot, Column column, std::string_view pre
 bool AddToInput(SnapshotTell& page, Column column, RecoveryInput* input) {
   for (auto& [key, value] : page.items) {
     if (!IsValidEntry(column, key, value)) return false;
-    Guarded group;
     if (column == Column::kMeta && key.starts_with(kUndecidedGroupPrefix) &&
-        !DecodeGroup(value, &group))
+        DecodeGroups(value).empty())
       return false;
     if (column == Column::kRecords) {
       input->records[key] = std::move(value);

@@ -76,6 +76,17 @@ bool ReadFinalizedFormat(std::string_view text, uint8_t* format) {
          *format <= kFormatAfterFinalize;
 }
 
+bool ReadGroups(const Entry& entry, Booted* booted) {
+  std::vector<Guarded> groups = DecodeGroups(entry.value);
+  const bool is_part = IsPartRecord(entry.value);
+  if (is_part) booted->unpacking.Delete(Column::kMeta, entry.key);
+  for (Guarded& group : groups) {
+    if (is_part) booted->unpacking.Put(Column::kMeta, MetaKeyOfGroup(group), EncodeGroup(group));
+    booted->identity.groups.push_back(std::make_shared<const Guarded>(std::move(group)));
+  }
+  return !groups.empty();
+}
+
 bool ReadEntry(const Entry& entry, Booted* booted) {
   Identity& identity = booted->identity;
   const std::string_view key = entry.key, value = entry.value;
@@ -113,11 +124,7 @@ bool ReadEntry(const Entry& entry, Booted* booted) {
     auto& [vnode, grant] = identity.grants.emplace_back();
     return Grants::VnodeOfMetaKey(key, &vnode) && Grant::Decode(value, &grant);
   }
-  if (key.starts_with(kUndecidedGroupPrefix)) {
-    const auto group = std::make_shared<Guarded>();
-    identity.groups.push_back(group);
-    return DecodeGroup(value, group.get());
-  }
+  if (key.starts_with(kUndecidedGroupPrefix)) return ReadGroups(entry, booted);
   // Not to be overlooked: the first roster lets everybody in.
   return key != kRosterKey || Roster::Decode(value, &identity.roster);
 }
@@ -340,6 +347,7 @@ absl::StatusOr<Booted> Boot(Store& store, const BootOptions& options, uint64_t n
     identity.actor = DrawActor(identity.self.id, random);
     batch.Put(Column::kMeta, kIdentityKey, IdentityEntry(identity));
   }
+  if (!booted.unpacking.empty()) store.Commit(std::exchange(booted.unpacking, {}));
   booted.sequence = store.Commit(std::move(batch));
   return booted;
 }

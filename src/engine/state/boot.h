@@ -53,6 +53,8 @@ struct Booted {
   uint64_t digests_life = 0;
   uint64_t new_life = 0;
   uint64_t set_back_at = 0;  // the cluster's time when a clock that was set back was last noted
+  // Replaces each part record by its shares, which are now concluded one by one. Boot commits it.
+  Batch unpacking;
 };
 
 // REQUIRES: worker thread or before the loops run: it loads from the disk. Errors are one sentence

@@ -25,6 +25,7 @@ Stripes::Stripes(const Settings& settings, Store& store, const Identity& identit
       loops_(settings.loops),
       store_(store),
       cache_budget_(settings.cache_bytes, settings.stripes),
+      part_records_{settings.rules.rewrite_parts, settings.rules.keep_other_shares},
       history_(std::clamp(settings.cache_bytes / 8, kHistoryBytesMin, kHistoryBytesMax)) {
   for (uint32_t i = 0; i < size_; ++i) {
     Stripe& stripe =

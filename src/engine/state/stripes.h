@@ -28,6 +28,8 @@ class Stripes {
   Stripe& OfVnode(uint32_t vnode) { return *stripes_[IndexOf(vnode)]; }
   CacheBudget& cache_budget() { return cache_budget_; }
   ExpiryColumn& expiry_column() { return expiry_column_; }
+  Store& store() { return store_; }
+  PartRecords& part_records() { return part_records_; }
   WriteHistory& history() { return history_; }
   IndexBacklog& index_backlog() { return index_backlog_; }
 
@@ -65,6 +67,7 @@ class Stripes {
   Store& store_;
   CacheBudget cache_budget_;
   ExpiryColumn expiry_column_;
+  PartRecords part_records_;
   WriteHistory history_;
   IndexBacklog index_backlog_;
   std::atomic<uint32_t> slots_to_split_{kSlots};

@@ -11,6 +11,7 @@
 #include <string>
 
 #include "absl/container/inlined_vector.h"
+#include "quorum/part_tally.h"
 #include "quorum/write_tally.h"
 
 namespace kindred {
@@ -28,6 +29,7 @@ struct SentFrame {
     uint32_t slot = kNoSlot;
     // That write and its first record. Only for prefetching, as they may be gone.
     const void *pending = nullptr, *record = nullptr;
+    PartTally* part = nullptr;  // of a share that was prepared with the rest of its part
     uint32_t keys_end = 0;
     // Guarded by Changes. A replica is lacking if it was not sent the write, has refused it, or was
     // cut off.
@@ -54,6 +56,7 @@ struct SentFrame {
   uint32_t lane = 0;     // of the links that it is sent on
   uint64_t sent_ms = 0;  // by the steady clock
   std::forward_list<WriteQuorum> quorums;
+  std::forward_list<PartTally> parts;
   absl::InlinedVector<Write, 1> writes;
   absl::InlinedVector<Key, 1> keys;
   std::string key_bytes;

@@ -41,6 +41,11 @@ class WriteTally {
   void AddAck(Peer peer) { took_ |= BitOf(peer) & ~refused_; }
   void AddNack(Peer peer) { refused_ |= BitOf(peer) & ~took_; }
   void AddHeard(Peer peer) { heard_ |= BitOf(peer); }
+  // The acks of a tally of the same quorum.
+  void AddAll(const WriteTally& other) {
+    took_ |= other.took_ & ~refused_;
+    heard_ |= other.heard_;
+  }
   // The writer's own copy counts only now.
   void AddOwn() { took_ |= self_; }
 

@@ -348,30 +348,47 @@ Counts Stripe::UncommittedCounts() const {
   return counts;
 }
 
+void Stripe::ChangeGroup(const Guarded& group, absl::FunctionRef<void(GroupBatch&)> change) {
+  if (group_batch_ != nullptr) {
+    group_batch_->BeginGroup(group);
+    return change(*group_batch_);
+  }
+  GroupBatch own(store_);
+  group_batch_ = &own;
+  change(own);
+  group_batch_ = nullptr;
+  own.Commit();
+}
+
 void Stripe::Keep(std::span<CachedRecord* const> entries, const UndecidedGroup& group,
                   std::span<const Change> patches) {
   for (CachedRecord* entry : entries) entry->generation = 0;
   undecided_.Add(group);
-  groups_sequence_ = LogEntry(entries, group, patches);
+  LogEntry(entries, group, patches, &groups_sequence_);
 }
 
-uint64_t Stripe::LogEntry(std::span<CachedRecord* const> entries, const UndecidedGroup& group,
-                          std::span<const Change> patches) {
+void Stripe::LogEntry(std::span<CachedRecord* const> entries, const UndecidedGroup& group,
+                      std::span<const Change> patches, uint64_t* sequence) {
   CHECK(entries.size() == group->items.size());
   watched_.OnProposed(*group);
   const auto is_stored = [](const CachedRecord* entry) { return entry->logged == nullptr; };
   if (!std::ranges::all_of(entries, is_stored)) patches = {};
   if (!patches.empty()) logged_deltas_.Add(group, {patches.begin(), patches.end()});
-  Batch batch;
-  batch.Put(Column::kMeta, MetaKeyOfGroup(*group), EncodeGroup(*group, patches));
-  return kept_sequence_ = store_.Commit(std::move(batch));
+  ChangeGroup(*group, [&](GroupBatch& batch) {
+    batch.Log(*group, patches, &places_in_parts_);
+    batch.ReportTo(&kept_sequence_);
+    if (sequence != nullptr) batch.ReportTo(sequence);
+  });
 }
 
-// The key's stored record is about to change.
+// `batch` is about to change the key's stored record. The groups reach the log no later than that.
 void Stripe::LogWhole(std::string_view key, Batch* batch) {
   while (const UndecidedGroup group = logged_deltas_.AnyOf(key)) {
-    batch->Put(Column::kMeta, MetaKeyOfGroup(*group), EncodeGroup(*group));
     logged_deltas_.Remove(*group);
+    GroupBatch own(store_);
+    GroupBatch& whole = group_batch_ != nullptr ? *group_batch_ : own;
+    whole.LogWhole(*group, &places_in_parts_);
+    if (batch != &whole.changes()) whole.Commit();
   }
 }
 
@@ -392,37 +409,38 @@ void Stripe::RestoreStoredGroup(Guarded group) {
 
 void Stripe::ShowGroup(std::span<CachedRecord* const> entries, const Guarded& group) {
   CHECK(entries.size() == group.items.size());
-  Batch batch;
-  const bool is_share = batch.is_deferrable = !group.decision.empty();
-  const std::vector<Change> logged = logged_deltas_.Remove(group);
-  ForgetEarlier(group, &batch);
-  Forget(group, &batch);
-  absl::InlinedVector<Record, 1> nexts;
-  nexts.reserve(entries.size());
-  for (size_t i = 0; i < entries.size(); ++i) {
-    const uint64_t flushed = flushed_[DbOf(entries[i]->key())];
-    nexts.push_back(DropUpTo(Applied(entries[i]->record, group.items[i]), flushed));
-    const bool has_delta =
-        i < logged.size() && IsPageDelta(logged[i], group.items[i], nexts.back());
-    AddTo(&batch, *entries[i], nexts.back(), has_delta ? &logged[i] : nullptr);
-  }
-  groups_sequence_ = store_.Commit(std::move(batch));
-  for (size_t i = 0; i < entries.size(); ++i) {
-    const uint64_t of_base = entries[i]->sequence;
-    Shown(*entries[i], std::move(nexts[i]), groups_sequence_);
-    if (is_share) entries[i]->sequence = std::max(of_base, kept_sequence_);
-  }
+  ChangeGroup(group, [&](GroupBatch& batch) { AddShown(entries, group, batch); });
   // None of them can go before the batch is durable.
   cache_.Trim(store_.durable(), entries.front());
 }
 
+void Stripe::AddShown(std::span<CachedRecord* const> entries, const Guarded& group,
+                      GroupBatch& batch) {
+  const bool is_share = !group.decision.empty();
+  if (!is_share) batch.MarkUrgent();
+  const std::vector<Change> logged = logged_deltas_.Remove(group);
+  Forget(group, batch);
+  ForgetEarlier(group, batch);
+  for (size_t i = 0; i < entries.size(); ++i) {
+    CachedRecord& entry = *entries[i];
+    Record next = Applied(entry.record, group.items[i]);
+    if (const uint64_t flushed = flushed_[DbOf(entry.key())])
+      next = DropUpTo(std::move(next), flushed);
+    const bool has_delta = i < logged.size() && IsPageDelta(logged[i], group.items[i], next);
+    AddTo(&batch.changes(), entry, next, has_delta ? &logged[i] : nullptr);
+    Shown(entry, std::move(next), std::max(entry.sequence, kept_sequence_));
+    entry.logged_sequence = UINT64_MAX;  // keeps it in place for the report
+    batch.ReportTo(&entry.logged_sequence);
+    if (!is_share) batch.ReportTo(&entry.sequence);
+  }
+}
+
 // What the group has concluded, and what it was computed from if it writes all of its keys.
-void Stripe::ForgetEarlier(const Guarded& group, Batch* batch) {
+void Stripe::ForgetEarlier(const Guarded& group, GroupBatch& batch) {
   std::vector<UndecidedGroup> others;
   for (const Guarded::Item& item : group.items) {
     for (const UndecidedGroup& other : undecided_.Of(item.key)) {
-      const bool is_same = other->items.front().dot == group.items.front().dot;
-      if (!is_same && std::ranges::count(others, other) == 0) others.push_back(other);
+      if (std::ranges::count(others, other) == 0) others.push_back(other);
     }
   }
   if (others.empty()) return;
@@ -438,16 +456,18 @@ void Stripe::ForgetEarlier(const Guarded& group, Batch* batch) {
   }
 }
 
-void Stripe::Forget(const Guarded& group, Batch* batch) {
+void Stripe::Forget(const Guarded& group, GroupBatch& batch) {
   undecided_.Remove(group);
   logged_deltas_.Remove(group);
-  batch->Delete(Column::kMeta, MetaKeyOfGroup(group));
+  batch.Delete(group, &places_in_parts_);
+  batch.ReportTo(&groups_sequence_);
 }
 
 void Stripe::DropGroup(const Guarded& group) {
-  Batch batch;
-  Forget(group, &batch);
-  groups_sequence_ = store_.Commit(std::move(batch));
+  ChangeGroup(group, [&](GroupBatch& batch) {
+    batch.MarkUrgent();
+    Forget(group, batch);
+  });
 }
 
 void Stripe::DropConcluded(const std::vector<Dot>& concluded) {

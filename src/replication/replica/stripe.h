@@ -28,6 +28,7 @@
 #include "message/repair_messages.h"
 #include "replica/expiry_column.h"
 #include "replica/grants.h"
+#include "replica/group_batch.h"
 #include "replica/kept_bytes.h"
 #include "replica/loads.h"
 #include "replica/logged_deltas.h"
@@ -118,6 +119,11 @@ class Stripe {
 
   // --- groups of writes; `entries` are those of a group's keys, in their order
 
+  // While it is set, changes of groups go into this batch, and get their sequences when that is
+  // committed. Keys that it shows must not be written before then (loop/share_pass.h).
+  void set_group_batch(GroupBatch* batch) { group_batch_ = batch; }
+  GroupBatch* group_batch() const { return group_batch_; }
+
   // Keeps a group aside, without showing it, and beside it what was kept before: it may yet be
   // dropped, and what it was computed from may be decided, with this replica's copy.
   // `patches`: by item, the parts that its changes were made of, to be logged in their place; may
@@ -126,8 +132,9 @@ class Stripe {
             std::span<const Change> patches = {});
   // A primary's own group goes into the log only: others are not to hear of it as long as it may
   // turn out that nobody has taken it. After a crash it is kept, as if it had been restored.
-  uint64_t LogEntry(std::span<CachedRecord* const> entries, const UndecidedGroup& group,
-                    std::span<const Change> patches = {});
+  // `sequence`, if not null, gets that of its batch.
+  void LogEntry(std::span<CachedRecord* const> entries, const UndecidedGroup& group,
+                std::span<const Change> patches, uint64_t* sequence);
   void RestoreGroup(const UndecidedGroup& group) { undecided_.Add(group); }
   // The same for one that was read from the store at the start. Blocks on the disk.
   void RestoreStoredGroup(Guarded group);
@@ -260,8 +267,11 @@ class Stripe {
   void ForgetDigests();
   void Shown(CachedRecord& entry, Record&& next, uint64_t sequence);
   void LogWhole(std::string_view key, Batch* batch);
-  void ForgetEarlier(const Guarded& group, Batch* batch);
-  void Forget(const Guarded& group, Batch* batch);
+  // Calls `change` with the batch that is set, or else with one that is committed at once.
+  void ChangeGroup(const Guarded& group, absl::FunctionRef<void(GroupBatch&)> change);
+  void AddShown(std::span<CachedRecord* const> entries, const Guarded& group, GroupBatch& batch);
+  void ForgetEarlier(const Guarded& group, GroupBatch& batch);
+  void Forget(const Guarded& group, GroupBatch& batch);
   void RaiseFence(uint32_t vnode, uint64_t fence, Batch* batch);
   // What is left of a record after its database's flushes. Invariant: every entry has been through
   // all of them.
@@ -281,6 +291,8 @@ class Stripe {
   uint64_t grants_sequence_ = 0;
   UndecidedGroups undecided_;
   LoggedDeltas logged_deltas_;
+  PlacesInParts places_in_parts_;
+  GroupBatch* group_batch_ = nullptr;
   uint64_t groups_sequence_ = 0;
   uint64_t kept_sequence_ = 0;                      // of the last batch that has logged a group
   std::array<uint64_t, kDatabases + 1> flushed_{};  // the own one's stays 0

@@ -16,10 +16,12 @@
 #ifndef KINDRED_REPLICA_UNDECIDED_GROUPS_H_
 #define KINDRED_REPLICA_UNDECIDED_GROUPS_H_
 
-#include <absl/container/btree_map.h>
+#include <absl/container/flat_hash_map.h>
+#include <absl/container/inlined_vector.h>
 
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -56,6 +58,8 @@ class UndecidedGroups {
 
   // The groups that write this record key, in the order in which they came.
   std::vector<UndecidedGroup> Of(std::string_view record_key) const;
+  // The only one of those; null if there are none or several.
+  UndecidedGroup OnlyOf(std::string_view record_key) const;
   // The group whose write of this record key has this dot; null if there is none.
   UndecidedGroup Find(std::string_view record_key, const Dot& dot) const;
   // As ItemOf, but without a search through the group. REQUIRES: it is one of Of(key).
@@ -70,12 +74,8 @@ class UndecidedGroups {
   // An empty `until` is the end.
   template <typename Act>
   void ForRange(const std::string& from, const std::string& until, const Act& act) const {
-    auto each = writes_.lower_bound(SortKeyOf(from));
-    while (each != writes_.end() && (until.empty() || each->second.item->key < until)) {
-      const std::string& key = each->second.item->key;
-      act(key, Of(key));
-      each = writes_.upper_bound(each->first);
-    }
+    if (empty()) return;
+    for (const std::string* key : KeysIn(from, until)) act(*key, Of(*key));
   }
 
  private:
@@ -83,16 +83,15 @@ class UndecidedGroups {
     UndecidedGroup group;
     const Guarded::Item* item = nullptr;  // of that
   };
-  // A key's first bytes are a hash, and settle most comparisons without a look at its memory. The
-  // view is of the write's own key.
-  using SortKey = std::pair<uint64_t, std::string_view>;
 
-  static SortKey SortKeyOf(std::string_view record_key);
-  void RemoveName(const UndecidedGroup& group);
+  // Also those of other keys with the same hash.
+  std::span<const Write> WritesNear(std::string_view record_key) const;
+  std::vector<const std::string*> KeysIn(std::string_view from, std::string_view until) const;
 
-  absl::btree_multimap<SortKey, Write> writes_;
+  // By a hash of the key that begins with its slot.
+  absl::flat_hash_map<uint64_t, absl::InlinedVector<Write, 1>> writes_;
   // Those whose first write is in writes_, by the time of its dot.
-  absl::btree_multimap<uint64_t, UndecidedGroup> by_time_;
+  absl::flat_hash_map<uint64_t, absl::InlinedVector<UndecidedGroup, 1>> by_time_;
 };
 
 }  // namespace kindred

@@ -470,7 +470,7 @@ TEST_F(StripeGroupsTest, AMarkerAddsItsDotOnlyToARecordThatHasItsActorsEarlierWr
 
 TEST_F(StripeGroupsTest, AGroupThatIsOnlyLoggedIsToldToNobody) {
   const UndecidedGroup group = GroupAt(7, {"a"});
-  stripe_.LogEntry(std::array{&Entry(Key("a"))}, group);
+  stripe_.LogEntry(std::array{&Entry(Key("a"))}, group, {}, nullptr);
   EXPECT_TRUE(stripe_.UndecidedOf(Entry(Key("a"))).empty());
   EXPECT_EQ(StoredGroups(), 1u) << "but a crash finds it";
   stripe_.RestoreGroup(group);
