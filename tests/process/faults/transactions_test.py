@@ -2,11 +2,14 @@
 all of it or nothing, also of those whose outcome nobody was told, and also while others read and
 write the keys one by one."""
 
+import contextlib
 import random
+import signal
 import threading
 import time
 
 from kindred import Client, Cluster, ReplyError, run, wait_until
+from rocksdb_log import logged_entries
 
 PAIRS = 4
 
@@ -105,6 +108,51 @@ def test_a_transaction_shows_whole_or_not_at_all(directory):
     print(f"{transactions.written} transactions acknowledged, {transactions.unknown} unknown or "
           f"refused, {transactions.read} pairs read")
     assert not transactions.torn, transactions.torn[:3]
+
+
+def has_part_record(server):
+    return any(key.startswith(b"group/") and value.startswith(b"\x04")
+               for key, value in logged_entries(server.directory)["meta"].items())
+
+
+def test_part_records_survive_a_kill_of_all_nodes(directory):
+    cluster = Cluster(directory).start()
+    keys = [[f"{writer}:{n}" for n in range(40)] for writer in range(6)]
+    acknowledged = [0] * len(keys)
+
+    def write(writer):
+        with contextlib.suppress(OSError), cluster[writer % 3].client() as client:
+            while True:
+                with contextlib.suppress(ReplyError):
+                    client("MSET", *(word for key in keys[writer] for word in (key, acknowledged[writer] + 1)))
+                    acknowledged[writer] += 1
+
+    def read(writer):
+        with contextlib.suppress(ReplyError), cluster[0].client() as client:
+            return {int(value or 0) for value in client("MGET", *keys[writer])}
+
+    for _ in range(10):  # until a kill has met a prepared part
+        enough = max(acknowledged) + 10
+        threads = [threading.Thread(target=write, args=(writer,), daemon=True) for writer in range(len(keys))]
+        for thread in threads:
+            thread.start()
+        wait_until(lambda: min(acknowledged) >= enough, 30, "all writers get on")
+        for server in cluster:
+            server.signal(signal.SIGKILL)
+        for server in cluster:
+            server.process.wait()
+        for thread in threads:
+            thread.join()
+        has_met_part = any(has_part_record(server) for server in cluster)
+        for server in cluster:
+            server.start()
+        cluster.wait_ready()
+        for writer, last in enumerate(acknowledged):
+            values = wait_until(lambda: read(writer), 30, "the keys can be read")
+            assert values in ({last}, {last + 1}), (last, values)
+        if has_met_part:
+            return
+    raise AssertionError("no kill has left a part record")
 
 
 if __name__ == "__main__":

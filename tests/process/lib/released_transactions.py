@@ -16,7 +16,7 @@ OLD, NEW = b"old", b"new"
 TRANSACTIONS = range(12)
 # The folders remember their peers, and dial them. No other test listens on these ports.
 FIRST_PORT = 19001
-DECISION = rb"[0-9a-f]{11}(?:\.[0-9a-f]+){3}$"
+DECISION = rb"[0-9a-f]{11}(?:\.[0-9a-f]+){3}(?=$|[\x02\x03])"  # in a part record, a share follows
 
 
 def keys_of(transaction):
