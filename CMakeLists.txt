@@ -61,6 +61,11 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   add_compile_options(--param=ggc-min-heapsize=524288)
 endif()
 
+if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+  # Bytes compare, and floating-point numbers round, as they do on x86-64.
+  add_compile_options(-fsigned-char -ffp-contract=off)
+endif()
+
 if(KINDRED_SANITIZER STREQUAL "address")
   add_compile_options(-O1 -fsanitize=address,undefined -fno-sanitize-recover=all)
   add_link_options(-fsanitize=address,undefined)
