@@ -51,6 +51,7 @@ class ClusterClient {
 
   bool reads_delayed_map() const { return library_.starts_with("lettuce"); }
   bool needs_replicas() const { return library_.starts_with("lettuce"); }
+  bool HasUsedLately(uint16_t slot) const { return recent_.Has(slot); }
 
   // A command whose first key is in `slot`.
   struct Keyed {

@@ -29,6 +29,10 @@ class RecentSlots {
   // Every slot is added again when it is next used.
   void Renew() { fresh_.reset(); }
   uint64_t added() const { return added_; }
+  bool Has(uint16_t slot) const {
+    const auto* const end = ring_.data() + std::min<uint64_t>(added_, ring_.size());
+    return std::find(ring_.data(), end, slot) != end;
+  }
 
   // The latest slots that all fit.
   struct Run {

@@ -1,5 +1,6 @@
 // CLUSTER, READONLY, READWRITE, ASKING. On the plain face all of them say what a Redis without
 // cluster support says.
+#include "base/number.h"
 #include "clients/cluster_client.h"
 #include "clients/cluster_replies.h"
 #include "clients/session_errors.h"
@@ -57,6 +58,14 @@ void KeySlotOf(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   reply.Integer(session.node().view().topology().SlotOf(args[2]));
 }
 
+// Every node is published as a master, so tools take the keys of a mere replica for a second
+// owner's.
+bool IsMasterOfSlot(const ClusterView& view, int64_t slot) {
+  if (view.members().empty()) return false;
+  return view.PeerOfNode(MasterOf(view, view.topology().VnodeOf(static_cast<uint16_t>(slot)))) ==
+         kSelf;
+}
+
 void CountKeysInSlot(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   int64_t slot = 0;
   if (!ExpectInteger(args[2], &slot, reply)) return;
@@ -64,6 +73,7 @@ void CountKeysInSlot(Session& session, Args args, ReplyWriter& reply, uint64_t) 
     reply.Error(kInvalidSlot);
     return;
   }
+  if (!IsMasterOfSlot(session.node().view(), slot)) return reply.Integer(0);
   Shared& shared = session.server().shared();
   uint32_t vnode = session.node().view().topology().VnodeOf(static_cast<uint16_t>(slot));
   Stripe& stripe = shared.stripes().OfVnode(vnode);
@@ -81,6 +91,19 @@ bool CheckGetKeysInSlot(Args args, ReplyWriter& reply) {
   if (slot >= 0 && slot < static_cast<int64_t>(kSlots) && count >= 0) return true;
   reply.Error(kInvalidSlotOrNumber);
   return false;
+}
+
+// A client that was served a key of the slot here, without MOVED, takes this node for its master.
+const CommandRow* GetKeysAtMaster(Session& session, Args args) {
+  const int64_t slot = ParseInt64(args[2]).value_or(-1);
+  if (session.cluster_client() == nullptr || slot < 0 || slot >= int64_t{kSlots}) return nullptr;
+  const bool lists = IsMasterOfSlot(session.node().view(), slot) ||
+                     session.cluster_client()->HasUsedLately(static_cast<uint16_t>(slot));
+  return lists ? session.server().commands().FindSubcommand("cluster", args[1]) : nullptr;
+}
+
+void GetNoKeysInSlot(Session&, Args args, ReplyWriter& reply, uint64_t) {
+  if (CheckGetKeysInSlot(args, reply)) reply.Array(0);
 }
 
 void Links(Session& session, Args, ReplyWriter& reply, uint64_t) {
@@ -248,7 +271,9 @@ constexpr SessionCommand kClusterCommands[] = {
              .complexity = "O(N) for N returned keys",
              .arguments = "slot:integer count:integer",
              .tips = "nondeterministic_output"},
-     .cluster_only = true},
+     .run = GetNoKeysInSlot,
+     .cluster_only = true,
+     .at_node = GetKeysAtMaster},
     {.row = {.name = "clusterscan",
              .arity = -2,
              .flags = kFlagReadonly | kFlagNoScript,

@@ -37,10 +37,13 @@ def test_pages_are_no_keys(directory):
             assert client("eval", "return #redis.call('keys', '*')", 0) == len(TYPES)
             for kind in TYPES:
                 assert scan(client, "scan", options=("type", kind)) == [kind.encode()]
-    with Client(cluster[0].cluster_port) as client:
-        slot = client("cluster", "keyslot", "hash")
-        assert client("cluster", "countkeysinslot", slot) == 1
-        assert client("cluster", "getkeysinslot", slot, 10) == [b"hash"]
+    answers = []
+    for server in cluster:
+        with Client(server.cluster_port) as client:
+            slot = client("cluster", "keyslot", "hash")
+            answers.append((client("cluster", "countkeysinslot", slot),
+                            client("cluster", "getkeysinslot", slot, 10)))
+    assert sorted(answers) == [(0, []), (0, []), (1, [b"hash"])]
     assert cluster.stop() == [0] * 3
     with cluster.restart()[0].client() as client:
         assert client("dbsize") == len(TYPES)
@@ -186,9 +189,8 @@ def test_keyspace_events_name_keys_and_never_pages(directory):
         assert next_event(listener) == "set last"
 
 
-def keys_in_slot_of(key, server):
-    with Client(server.cluster_port) as client:
-        return client("cluster", "countkeysinslot", client("cluster", "keyslot", key))
+def keys_held_by(server):
+    return int(info(server, "keyspace")["db0"].split(",")[0].removeprefix("keys="))
 
 
 def test_fields_expire_though_nobody_reads_them_also_after_a_restart(directory):
@@ -209,7 +211,7 @@ def test_fields_expire_though_nobody_reads_them_also_after_a_restart(directory):
     for server in cluster:
         server.kill()
     with cluster.restart()[0].client() as client:
-        wait_until(lambda: not any(keys_in_slot_of("hash", server) for server in cluster), 30.0,
+        wait_until(lambda: all(keys_held_by(server) == len(TYPES) - 1 for server in cluster), 30.0,
                    "it goes with its last field, at every replica")
         assert client("dbsize") == len(TYPES) - 1
         assert client("exists", "hash") == 0
