@@ -8,7 +8,7 @@ set(KINDRED_SERVER_SLOTS 2)
 set(KINDRED_SIDE_BY_SIDE
   redis_compat_node_1 redis_compat_reference redis_compat_running
   disasters tls blocking remove_dead roster sites succession clock forgetting expired_events
-  colocation watch repair scripts unblocking
+  colocation watch repair scripts unblocking load_balancer
   outage founding import live_export live_import live_import_sources local join acl metrics
   collection_conflicts reclaim rest undecodable disk_faults export sentinel majority gossip
   json_and_bloom search_twin search_schema index_rebuild search_cluster search_definitions redis_compat_search s3 migrate valkey_server_commands
@@ -56,6 +56,7 @@ set(KINDRED_LONG
   live_export:*kills_of_all*,*that_hangs,*lag_grows*,*to_redis_8,*to_valkey_9
   live_import:*whatever_breaks,*slow_copy*,*during_the_lag,*failover_and_a_resharding
   live_import_sources:*from_redis_8,*from_valkey_9
+  load_balancer:*is_cut*,*stands_still*,*is_stopped*,*replaced*,*one_owner
   long_commands:*a_million*,*and_a_crash
   model:*a_node_answers*
   moves:*gone_for_good*,*grows_into*

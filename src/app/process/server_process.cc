@@ -11,6 +11,7 @@
 
 #include "absl/strings/ascii.h"
 #include "acl/secrets.h"
+#include "base/bytes.h"
 #include "base/hex.h"
 #include "base/quorum_warning.h"
 #include "base/random.h"
@@ -248,6 +249,7 @@ void ServerProcess::MakeServer(uint32_t loops) {
   watch_ = std::make_unique<NodeWatch>(*shared_, *store_, boot_sequence_);
   ProcessIdentity process = process_;
   process.run_id = HexEncode(SecretRandomBytes(20));
+  process.first_client_id = FirstClientId(ByteReader(SecretRandomBytes(8)).U64());
   process.started_ms = SteadyTimeMs();
   host_ = std::make_unique<ProcessHost>(*store_, tls_, memory_, joins_);
   server_ = std::make_unique<Server>(SessionCommandFamilies(), config_, *shared_, *host_,

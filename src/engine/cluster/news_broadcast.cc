@@ -17,20 +17,20 @@ void NewsBroadcast::Send(ScriptNews news, uint64_t deadline_ms, Then then, const
   Begin(std::move(news), id, {{}, deadline_ms, end}, turn);
 }
 
-void NewsBroadcast::Ask(std::string question, uint64_t deadline_ms, ThenWithAnswers then,
-                        const Turn& turn) {
+void NewsBroadcast::Ask(std::string question, std::optional<Peer> only, uint64_t deadline_ms,
+                        ThenWithAnswers then, const Turn& turn) {
   const uint64_t id = NewNumber();
   const auto end = [then = std::move(then)](const Sent& sent, const Turn& later) {
     then(sent.answers, later);
   };
-  Begin(ReportAsk{id, std::move(question)}, id, {{}, deadline_ms, end}, turn);
+  Begin(ReportAsk{id, std::move(question)}, id, {{}, deadline_ms, end, only.has_value(), only},
+        turn);
 }
 
 void NewsBroadcast::Begin(const Message& message, uint64_t id, Sent sent, const Turn& turn) {
-  const bool asks_dead = message.Is<ScriptNews>();
   for (Peer peer : turn.view->members()) {
-    if (peer == kSelf || !turn.view->link_up(peer) || !(asks_dead || turn.view->alive(peer)))
-      continue;
+    if (peer == kSelf || sent.only.value_or(peer) != peer) continue;
+    if (!turn.view->link_up(peer) || !(sent.awaits_dead || turn.view->alive(peer))) continue;
     sent.open.insert(peer);
     turn.out->sends.push_back({peer, loop_, message});
   }
@@ -64,6 +64,8 @@ void NewsBroadcast::OnLinkDown(Peer peer, const Turn& turn) {
 void NewsBroadcast::OnTick(const Turn& turn) {
   for (auto& [id, sent] : sent_) {
     if (sent.deadline_ms <= turn.now_ms) sent.open.clear();
+    if (!sent.awaits_dead)
+      std::erase_if(sent.open, [&](Peer peer) { return !turn.view->alive(peer); });
   }
   EndThoseHeard(turn);
 }

@@ -1,4 +1,4 @@
-// Sends news of scripts, the roster, or the question of CLIENT LIST or KINDRED REPORT to all
+// Sends news of scripts, the roster, or a question of CLIENT or KINDRED REPORT to all
 // members that this node is linked to, and waits until each has answered. A member is not waited
 // for beyond the deadline, or after its link has broken: it catches up when it can be reached
 // again.
@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -35,8 +36,10 @@ class NewsBroadcast {
   // `then` is called once, maybe at once.
   void Send(ScriptNews news, uint64_t deadline_ms, Then then, const Turn& turn);
 
-  // The same; members that are taken for dead are left out.
-  void Ask(std::string question, uint64_t deadline_ms, ThenWithAnswers then, const Turn& turn);
+  // The same; members that are taken for dead are not waited for. With `only`, just that member is
+  // asked, and is waited for in any case.
+  void Ask(std::string question, std::optional<Peer> only, uint64_t deadline_ms,
+           ThenWithAnswers then, const Turn& turn);
 
   void OnTell(Peer from, const ReportTell& tell, const Turn& turn);
   void OnHeard(Peer from, const ScriptNewsHeard& heard, const Turn& turn);
@@ -48,6 +51,8 @@ class NewsBroadcast {
     std::set<Peer> open;
     uint64_t deadline_ms = 0;
     std::function<void(const Sent&, const Turn&)> then;
+    bool awaits_dead = true;
+    std::optional<Peer> only = {};
     bool killed = false;
     Answers answers = {};
   };

@@ -71,8 +71,6 @@ Submitted Node::Submit(Request request, std::string* reply, uint64_t now_ms) {
     return Settled(script_library_.Submit(request, reply, turn), reply, turn);
   }
   if (request.row->channel_use != 0) return SubmitPublish(request, reply, turn);
-  if (request.row->name == "client|list")
-    return Settled(SubmitClientList(request, turn), reply, turn);
   if (request.row->name == "kindred|report") {
     return Settled(SubmitReport(request, turn), reply, turn);
   }
@@ -115,20 +113,9 @@ Submitted Node::SubmitPublish(const Request& request, std::string* reply, const 
   return {true, 0, 0};
 }
 
-// CLIENT LIST [TYPE type]
-Submitted Node::SubmitClientList(const Request& request, const Turn& turn) {
-  const uint64_t id = broadcast_.NewNumber();
-  std::string type(request.args.size() > 3 ? request.args[3] : "");
-  const auto answer = [id, protocol = request.protocol,
-                       own = shared_.report(type, false, turn.now_ms)](
-                          const NewsBroadcast::Answers& answers, const Turn& then) {
-    std::string lines = own, reply;
-    for (const auto& [peer, its_lines] : answers) lines += its_lines;
-    ReplyWriter(&reply, protocol).Verbatim(lines);
-    then.out->replies.push_back({id, 0, std::move(reply), {}});
-  };
-  broadcast_.Ask(std::move(type), request.deadline_ms, answer, turn);
-  return {.id = id};
+void Node::AskMembers(std::string question, std::optional<Peer> only, uint64_t deadline_ms,
+                      NewsBroadcast::ThenWithAnswers then, uint64_t now_ms) {
+  broadcast_.Ask(std::move(question), only, deadline_ms, std::move(then), TurnAt(now_ms));
 }
 
 // KINDRED REPORT topic count. An answer that is no RESP reply is left out.
@@ -137,7 +124,7 @@ Submitted Node::SubmitReport(const Request& request, const Turn& turn) {
   std::string question =
       fmt::format("report {} {} {}", request.protocol, request.args[2], request.args[3]);
   const auto answer = [id, protocol = request.protocol,
-                       own = shared_.report(question, false, turn.now_ms)](
+                       own = shared_.report(question, kSelf, turn.now_ms)](
                           NewsBroadcast::Answers answers, const Turn& then) {
     answers[kSelf] = own;
     std::erase_if(answers, [&then](const auto& each) {
@@ -153,7 +140,7 @@ Submitted Node::SubmitReport(const Request& request, const Turn& turn) {
     }
     then.out->replies.push_back({id, 0, std::move(reply), {}});
   };
-  broadcast_.Ask(std::move(question), request.deadline_ms, answer, turn);
+  broadcast_.Ask(std::move(question), std::nullopt, request.deadline_ms, answer, turn);
   return {.id = id};
 }
 
@@ -377,7 +364,7 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
             [&](ReportAsk& m) {
               if (!turn.view->IsMember(from)) return;
               turn.out->answers.push_back(
-                  {link, 0, ReportTell{m.id, shared_.report(m.question, true, turn.now_ms)}});
+                  {link, 0, ReportTell{m.id, shared_.report(m.question, from, turn.now_ms)}});
             },
             [&](ReportTell& m) { broadcast_.OnTell(from, m, turn); },
             [&](SnapshotFreeze& m) {

@@ -7,6 +7,7 @@
 #define KINDRED_NODE_NODE_H_
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -80,6 +81,10 @@ class Node {
   // is tried until it has taken effect.
   Submitted ChangeRoster(RosterChange change, std::string* reply, uint64_t now_ms);
   void InsistOnRosterChange(RosterChange change, uint64_t now_ms);
+
+  // Has Shared::report answer at the other members; see NewsBroadcast::Ask.
+  void AskMembers(std::string question, std::optional<Peer> only, uint64_t deadline_ms,
+                  NewsBroadcast::ThenWithAnswers then, uint64_t now_ms);
 
   // The session that waited for request `id` is gone; its reply is not wanted any more, but may
   // still
@@ -158,7 +163,6 @@ class Node {
   void TickHolds(uint64_t now_ms);
   Submitted Settled(const Submitted& submitted, std::string* reply, const Turn& turn);
   Submitted SubmitPublish(const Request& request, std::string* reply, const Turn& turn);
-  Submitted SubmitClientList(const Request& request, const Turn& turn);
   Submitted SubmitReport(const Request& request, const Turn& turn);
   void OnPublishMessage(Peer from, LinkId link, Publish&& publish, const Turn& turn);
   void Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn);

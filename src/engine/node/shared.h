@@ -105,11 +105,10 @@ class Shared {
   Indexes& indexes() { return *indexes_; }
   GroupQueue& transactions() { return *transactions_; }
   ContendedKeys& contended_keys() { return contended_keys_; }
-  // Answers a question of KINDRED REPORT (session/node_report.h). Any other question is a type of
-  // CLIENT LIST (empty: any), answered with this node's clients; for a peer, only with named ones.
+  // Answers a question of KINDRED REPORT, or one for a client (session/member_questions.h).
   // Set before the loops run, by whoever has clients.
-  std::function<std::string(std::string_view question, bool is_for_peer, uint64_t now_ms)> report =
-      [](std::string_view, bool, uint64_t) { return std::string(); };
+  std::function<std::string(std::string_view question, Peer from, uint64_t now_ms)> report =
+      [](std::string_view, Peer, uint64_t) { return std::string(); };
 
  private:
   const Settings settings_;

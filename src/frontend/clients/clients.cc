@@ -50,12 +50,12 @@ std::string ClientLine(const Client& client, const ClientWords& words, uint64_t 
       words.library_version);
 }
 
-ClientFilter FilterOfType(std::optional<ClientType> type) {
+}  // namespace
+
+ClientFilter ClientFilter::OfType(std::optional<ClientType> type) {
   if (!type.has_value()) return {};
   return {{[type](const Client& client, const ClientWords&) { return client.type() == type; }}};
 }
-
-}  // namespace
 
 std::string FlagsOf(const Client& client) {
   std::string flags;
@@ -115,6 +115,17 @@ void Clients::With(uint64_t id, const std::function<void(Client&)>& act) {
   if (const auto found = clients_.find(id); found != clients_.end()) act(*found->second);
 }
 
+bool Clients::Has(uint64_t id) const {
+  std::lock_guard lock(mutex_);
+  return clients_.contains(id);
+}
+
+bool Clients::HasAddress(std::string_view address) const {
+  std::lock_guard lock(mutex_);
+  return std::ranges::any_of(clients_,
+                             [&](const auto& each) { return each.second->address == address; });
+}
+
 ClientWords Clients::WordsOf(const Client& client) const {
   std::lock_guard lock(mutex_);
   return client.words_;
@@ -131,7 +142,7 @@ std::string Clients::Line(const Client& client, uint64_t now_ms) const {
 }
 
 std::string Clients::All(std::optional<ClientType> type, uint64_t now_ms) const {
-  return Fitting(FilterOfType(type), now_ms);
+  return Fitting(ClientFilter::OfType(type), now_ms);
 }
 
 std::string Clients::Fitting(const ClientFilter& filter, uint64_t now_ms) const {
@@ -143,16 +154,10 @@ std::string Clients::Fitting(const ClientFilter& filter, uint64_t now_ms) const 
   return lines;
 }
 
-std::string Clients::Named(std::optional<ClientType> type, uint64_t now_ms) const {
-  const ClientFilter filter = FilterOfType(type);
-  std::lock_guard lock(mutex_);
-  std::string lines;
-  for (const auto& [id, client] : clients_) {
-    if (client->words_.name.empty() || !filter.Fits(*client, client->words_)) continue;
-    const std::string line = ClientLine(*client, client->words_, now_ms);
-    lines.append("id=0").append(line, line.find(' '));
-  }
-  return lines;
+std::string Clients::Named(ClientFilter filter, uint64_t now_ms) const {
+  filter.tests.emplace_back(
+      [](const Client&, const ClientWords& words) { return !words.name.empty(); });
+  return Fitting(filter, now_ms);
 }
 
 std::string Clients::Those(const std::vector<uint64_t>& ids, uint64_t now_ms) const {

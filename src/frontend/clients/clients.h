@@ -98,6 +98,8 @@ struct Client {
   std::atomic<bool> kill{false};
   std::atomic<bool> evicted{false};
   std::atomic<bool> is_over_output_limit{false};
+  // Likewise, but it first sends the messages and replies that are due.
+  std::atomic<bool> closes_after_messages{false};
   // Written by any thread, for a client that awaits an element: it is to try again, or to give up.
   std::atomic<bool> is_woken{false};
   enum class Unblock : uint8_t { kNo, kAsTimeout, kAsError };
@@ -118,14 +120,22 @@ std::string FlagsOf(const Client& client);
 struct ClientFilter {
   using Test = std::function<bool(const Client&, const ClientWords&)>;
 
+  static ClientFilter OfType(std::optional<ClientType> type);  // Nothing: any.
   bool Fits(const Client& client, const ClientWords& words) const;
 
   std::vector<Test> tests;
 };
 
+// Each start of a node counts its client ids up from a random one of 2^52 numbers, so nodes need no
+// agreement to keep them apart. Ids stay below 2^53, where a double holds them exactly, and above
+// those of release 0.3.0, which counts from 1.
+constexpr uint64_t FirstClientId(uint64_t random) { return (uint64_t{1} << 40) + (random >> 12); }
+
 // Any thread; one lock.
 class Clients {
  public:
+  explicit Clients(uint64_t first_id = 1) : last_id_(first_id - 1) {}
+
   // Counts a connection that is about to become a client. False if there are `max` already: then it
   // is not counted. Every one that is ends by Leave.
   bool Enter(size_t max);
@@ -138,6 +148,8 @@ class Clients {
   // Has `act` look at the client of this id, if there is one.
   void With(uint64_t id, const std::function<void(Client&)>& act);
 
+  bool Has(uint64_t id) const;
+  bool HasAddress(std::string_view address) const;
   size_t size() const { return size_.load(std::memory_order_relaxed); }
 
   ClientWords WordsOf(const Client& client) const;
@@ -148,8 +160,8 @@ class Clients {
   std::string Line(const Client& client, uint64_t now_ms) const;
   std::string All(std::optional<ClientType> type, uint64_t now_ms) const;
   std::string Fitting(const ClientFilter& filter, uint64_t now_ms) const;
-  // Those that have a name, for another node. They get the id 0, which CLIENT KILL finds nowhere.
-  std::string Named(std::optional<ClientType> type, uint64_t now_ms) const;
+  // Those of them that have a name.
+  std::string Named(ClientFilter filter, uint64_t now_ms) const;
   std::string Those(const std::vector<uint64_t>& ids, uint64_t now_ms) const;
 
   // Tells those that fit to go, all but the one with the id `self`. How many that were, and whether
@@ -214,7 +226,7 @@ class Clients {
   std::atomic<uint64_t> memory_bytes_{0};  // Of all but those that are not to be evicted.
   std::atomic<uint64_t> memory_bytes_max_{0};
   std::atomic<uint64_t> grown_until_{0};  // The time that has been used, in bytes at that pace.
-  uint64_t last_id_ = 0;
+  uint64_t last_id_;
 };
 
 }  // namespace kindred

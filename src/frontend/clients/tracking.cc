@@ -5,13 +5,16 @@
 #include <utility>
 
 #include "absl/container/flat_hash_set.h"
+#include "base/bytes.h"
 #include "channels/writer_tag.h"
+#include "request/cluster_view.h"
 
 namespace kindred {
 namespace {
 
 // If more keys change while a script runs, all that it has read is invalidated.
 constexpr size_t kRecentChangesMax = 65536;
+constexpr uint64_t kRedirectTickMs = 50;
 
 }  // namespace
 
@@ -24,12 +27,11 @@ bool Tracking::Tracker::Ignores(uint64_t writer_of_change) const {
 
 bool Tracking::Begin(Client* client, const TrackingOptions& options, uint64_t writer) {
   std::lock_guard lock(mutex_);
-  any_.store(true, std::memory_order_relaxed);  // before a target is found, which may be leaving
-  Client* target = nullptr;
-  if (options.redirect != 0) {
-    clients_.With(options.redirect, [&](Client& found) { target = &found; });
-    if (target == nullptr) return false;
-    targets_[options.redirect] = target;
+  any_.store(true, std::memory_order_relaxed);
+  if (options.redirect_node != kSelf) {
+    sender_.AddTarget(options.redirect, options.redirect_node);
+  } else if (options.redirect != 0 && !AddTargetLocked(options.redirect)) {
+    return false;
   }
   if (trackers_.empty()) ForgetRecentLocked();  // No node has told of changes.
   trackers_[client->id] = {client, options, writer};
@@ -37,6 +39,12 @@ bool Tracking::Begin(Client* client, const TrackingOptions& options, uint64_t wr
   client->redirect.store(static_cast<int64_t>(options.redirect), std::memory_order_relaxed);
   directory_.SetInterests(kWantsChanges, kWantsChanges);
   return true;
+}
+
+bool Tracking::AddTargetLocked(uint64_t id) {
+  any_.store(true, std::memory_order_relaxed);  // before a target is found, which may be leaving
+  clients_.With(id, [&](Client& found) { targets_[id] = &found; });
+  return targets_.contains(id);
 }
 
 void Tracking::End(Client* client) {
@@ -48,6 +56,7 @@ void Tracking::Leave(Client* client) {
   if (!any_.load(std::memory_order_relaxed)) return;
   std::lock_guard lock(mutex_);
   targets_.erase(client->id);
+  watchdog_.RemoveTarget(client->id);
   EndLocked(client);
 }
 
@@ -183,13 +192,81 @@ void Tracking::TellLocked(Tracker& tracker, const KeysChanged& changed) {
   if (redirect == 0) {
     return subscribers_.Post(tracker.client, std::make_shared<const CopiesNotice>(changed));
   }
-  if (const auto target = targets_.find(redirect); target != targets_.end()) {
-    return subscribers_.Post(target->second,
-                             std::make_shared<const CopiesNotice>(changed, /*redirected=*/true));
-  }
+  if (TellTargetLocked(redirect, changed)) return;
+  if (!sender_.Post(redirect, changed)) return TellBrokenLocked(tracker);
+  may_have_batches_.store(true, std::memory_order_relaxed);
+}
+
+bool Tracking::TellTargetLocked(uint64_t id, const KeysChanged& changed) {
+  const auto target = targets_.find(id);
+  if (target == targets_.end()) return false;
+  subscribers_.Post(target->second,
+                    std::make_shared<const CopiesNotice>(changed, /*redirected=*/true));
+  return true;
+}
+
+void Tracking::TellBrokenLocked(Tracker& tracker) {
   tracker.client->tracking.store('R', std::memory_order_relaxed);
-  subscribers_.Post(tracker.client,
-                    std::make_shared<const CopiesNotice>(KeysChanged{}, false, redirect));
+  subscribers_.Post(tracker.client, std::make_shared<const CopiesNotice>(KeysChanged{}, false,
+                                                                         tracker.options.redirect));
+}
+
+std::vector<std::pair<Peer, std::string>> Tracking::TakeBatches(uint64_t now_ms) {
+  std::lock_guard lock(mutex_);
+  may_have_batches_.store(false, std::memory_order_relaxed);
+  return sender_.TakeBatches(now_ms);
+}
+
+// A target that is cut off may still be connected, and RESP2 has no message for a broken redirect.
+// So its tracking clients are disconnected, as they would be if a single server had failed. The
+// same goes for a target that is gone because its node stops.
+void Tracking::OnBatchAnswered(Peer peer, std::optional<std::string_view> answer,
+                               const ClusterView& view) {
+  std::lock_guard lock(mutex_);
+  const std::vector<uint64_t> lost = sender_.OnAnswer(peer, answer, view.IsMember(peer));
+  may_have_batches_.store(true, std::memory_order_relaxed);
+  if (lost.empty()) return;
+  for (auto& [id, tracker] : trackers_) {
+    if (!std::ranges::binary_search(lost, tracker.options.redirect)) continue;
+    TellBrokenLocked(tracker);
+    if (answer.has_value() && !view.refuses_writes(peer)) continue;
+    tracker.client->closes_after_messages = true;
+    if (tracker.client->wake) tracker.client->wake();
+  }
+}
+
+bool Tracking::AcceptRedirect(Peer from, uint64_t target, uint64_t now_ms) {
+  std::lock_guard lock(mutex_);
+  if (!AddTargetLocked(target)) return false;
+  watchdog_.OnHeard(from, target, now_ms);
+  return true;
+}
+
+std::optional<std::string> Tracking::OnBatch(Peer from, std::string_view batch, uint64_t now_ms) {
+  const std::optional<NoticesByTarget> notices = DecodeRedirectBatch(batch);
+  if (!notices.has_value()) return std::nullopt;
+  std::string gone;
+  std::lock_guard lock(mutex_);
+  for (const auto& [target, its_notices] : *notices) {
+    if (!targets_.contains(target)) {
+      ByteWriter(&gone).Varint(target);
+      continue;
+    }
+    watchdog_.OnHeard(from, target, now_ms);
+    for (const KeysChanged& notice : its_notices) TellTargetLocked(target, notice);
+  }
+  return gone;
+}
+
+void Tracking::OnTick(const ClusterView& view, uint64_t request_timeout_ms, uint64_t now_ms) {
+  if (!any_.load(std::memory_order_relaxed) || now_ms < next_tick_ms_) return;
+  next_tick_ms_ = now_ms + kRedirectTickMs;
+  std::lock_guard lock(mutex_);
+  const auto link_up = [&view](Peer peer) { return view.link_up(peer); };
+  sender_.CheckLinks(link_up);
+  if (!sender_.empty()) may_have_batches_.store(true, std::memory_order_relaxed);
+  for (const uint64_t target : watchdog_.TakeStale(link_up, request_timeout_ms, now_ms))
+    TellTargetLocked(target, {.all = true});
 }
 
 Tracking::Figures Tracking::figures() const {

@@ -17,18 +17,23 @@
 #include <deque>
 #include <map>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "channels/channel_directory.h"
 #include "clients/clients.h"
 #include "clients/joined_changes.h"
+#include "clients/remote_redirects.h"
 #include "clients/subscribers.h"
 #include "message/channel_messages.h"
 
 namespace kindred {
+
+class ClusterView;
 
 struct TrackingOptions {
   bool on = false;
@@ -38,6 +43,7 @@ struct TrackingOptions {
   bool no_loop = false;   // it does not want to hear of its own changes
   uint64_t redirect = 0;  // the client that is told instead; 0: none
   std::set<std::string, std::less<>> prefixes = {};
+  Peer redirect_node = kSelf;
 
   bool RemembersReads(bool caching) const {
     return on && !broadcast && (opt_in ? caching : opt_out ? !caching : true);
@@ -66,6 +72,16 @@ class Tracking {
   void OnChanged(const KeysChanged& changed);
   void OnSecond();
 
+  // Redirects between nodes (clients/remote_redirects.h). At the tracking client's node:
+  bool may_have_batches() const { return may_have_batches_.load(std::memory_order_relaxed); }
+  std::vector<std::pair<Peer, std::string>> TakeBatches(uint64_t now_ms);
+  void OnBatchAnswered(Peer peer, std::optional<std::string_view> answer, const ClusterView& view);
+  // At the target's node. False: there is no such client. Nothing: the batch is malformed.
+  bool AcceptRedirect(Peer from, uint64_t target, uint64_t now_ms);
+  std::optional<std::string> OnBatch(Peer from, std::string_view batch, uint64_t now_ms);
+  // At both, by one loop.
+  void OnTick(const ClusterView& view, uint64_t request_timeout_ms, uint64_t now_ms);
+
   // tracking-table-max-keys: whoever has read the keys that are too many is told to drop them.
   void SetKeysMax(uint64_t keys);
 
@@ -91,6 +107,9 @@ class Tracking {
   };
   using Readers = absl::InlinedVector<uint64_t, 2>;  // ids of clients
 
+  bool AddTargetLocked(uint64_t id);
+  bool TellTargetLocked(uint64_t id, const KeysChanged& changed);
+  void TellBrokenLocked(Tracker& tracker);
   void EndLocked(Client* client);
   void RememberLocked(uint64_t client, std::string_view key);
   void ForgetRecentLocked();
@@ -103,6 +122,8 @@ class Tracking {
   Subscribers& subscribers_;
   ChannelDirectory& directory_;
   std::atomic<bool> any_{false};
+  std::atomic<bool> may_have_batches_{false};
+  uint64_t next_tick_ms_ = 0;  // owned by the loop that calls OnTick
 
   mutable std::mutex mutex_;
   std::map<uint64_t, Tracker> trackers_;  // by the client's id; guarded by mutex_, as below
@@ -113,6 +134,8 @@ class Tracking {
   uint64_t changes_ = 0;
   std::deque<RecentChange> recent_;  // the last of these
   JoinedChanges joined_;
+  RedirectSender sender_;
+  RedirectWatchdog watchdog_;
 };
 
 }  // namespace kindred

@@ -244,6 +244,8 @@ void Loop::OnTick() {
   deps_.shared.timeout_extension().OnLook(std::exchange(ticked_ms_, now_ms()), now_ms());
   node_.SetRequestTimeout(deps_.server.request_timeout_ms());
   node_.OnTick(now_ms());
+  if (index_ == 0)
+    server().tracking().OnTick(node_.view(), server().request_timeout_ms(), now_ms());
   DrainOutbox();
   if (deps_.shared.cluster().view_version() != view_version_) {
     view_version_ = deps_.shared.cluster().view_version();

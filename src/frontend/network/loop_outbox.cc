@@ -7,6 +7,7 @@
 #include "base/prefetch.h"
 #include "loop/read_page.h"
 #include "network/loop.h"
+#include "session/member_questions.h"
 #include "session/server.h"
 
 namespace kindred {
@@ -18,7 +19,9 @@ constexpr size_t kLoadsTogether = 32;
 
 void Loop::DrainOutbox() {
   // A reply may let its session submit the next command, which fills the outbox again.
-  while (!node_.outbox().empty()) {
+  while (true) {
+    if (server().tracking().may_have_batches()) SendRedirected(server(), node_, now_ms());
+    if (node_.outbox().empty()) return;
     std::swap(taken_, node_.outbox());
     server().Deliver(&taken_.publishes);
     server().TellChanged(&taken_.changed);

@@ -1,5 +1,6 @@
 // CLIENT: what a client says of itself, and what is said of clients.
 #include <algorithm>
+#include <map>
 
 #include "base/number.h"
 #include "clients/cluster_client.h"
@@ -24,36 +25,75 @@ void ClientInfo(Session& session, Args, ReplyWriter& reply, uint64_t now_ms) {
   reply.Verbatim(session.server().clients().Line(session.client(), now_ms));
 }
 
-void ClientList(Session& session, Args args, ReplyWriter& reply, uint64_t now_ms) {
-  Clients& clients = session.server().clients();
-  // ID by itself lists them in its order, and takes any number.
-  if (args.size() > 3 && SameWord(args[2], "id")) {
-    std::vector<uint64_t> ids;
-    for (const std::string_view arg : args.subspan(3)) {
-      const std::optional<int64_t> id = ParseInt64(arg);
-      if (!id) break;
-      ids.push_back(static_cast<uint64_t>(*id));
-    }
-    const size_t rest = args.size() - 3 - ids.size();
-    if (rest == 0) return reply.Verbatim(clients.Those(ids, now_ms));
-    if (rest == 1 || ids.empty()) return reply.Error(kInvalidClientId);
+// Those that follow CLIENT LIST ID.
+std::vector<uint64_t> ListedIds(Args args) {
+  std::vector<uint64_t> ids;
+  for (size_t i = 3; i < args.size() && SameWord(args[2], "id"); ++i) {
+    const std::optional<int64_t> id = ParseInt64(args[i]);
+    if (!id) break;
+    ids.push_back(static_cast<uint64_t>(*id));
   }
-  if (const auto filter =
-          ParseClientFilter(session, args.subspan(2), /*skips_me=*/false, now_ms, reply))
-    reply.Verbatim(clients.Fitting(*filter, now_ms));
+  return ids;
 }
 
-constexpr CommandRow kClusterWideList = {
-    .name = "client|list", .arity = -2, .kind = RowKind::kKeyspace};
+// ID by itself lists the clients in its order, and takes any number.
+bool ListsOnlyIds(Args args, const std::vector<uint64_t>& ids) {
+  return !ids.empty() && ids.size() + 3 == args.size();
+}
+
+std::string InOrderOfIds(std::string_view lines, const std::vector<uint64_t>& ids) {
+  std::map<std::string_view, std::string_view> by_id;
+  for (size_t end = 0; (end = lines.find('\n')) != std::string_view::npos;
+       lines.remove_prefix(end + 1))
+    by_id[lines.substr(0, lines.find(' '))] = lines.substr(0, end + 1);
+  std::string ordered;
+  for (const uint64_t id : ids) {
+    const auto line = by_id.find("id=" + std::to_string(id));
+    if (line != by_id.end()) ordered += line->second;
+  }
+  return ordered;
+}
+
+void ClientList(Session& session, Args args, ReplyWriter& reply, uint64_t now_ms) {
+  Clients& clients = session.server().clients();
+  std::string remote;
+  for (const auto& [peer, lines] : session.TakeMemberAnswers()) remote += lines;
+  const std::vector<uint64_t> ids = ListedIds(args);
+  if (ListsOnlyIds(args, ids))
+    return reply.Verbatim(InOrderOfIds(clients.Those(ids, now_ms) + remote, ids));
+  if (args.size() > 3 && SameWord(args[2], "id") && (ids.empty() || ids.size() + 4 == args.size()))
+    return reply.Error(kInvalidClientId);
+  const auto parsed = ParseClientFilter(session.server(), args.subspan(2), session.client().id,
+                                        /*skips_me=*/false, now_ms);
+  if (!parsed.ok()) return reply.Error(std::string(parsed.status().message()));
+  reply.Verbatim(clients.Fitting(parsed->filter, now_ms) + remote);
+}
 
 // On the standalone port the cluster is one server, at which job queues look for their workers.
-const CommandRow* ClientListAtNode(Session& session, Args args) {
-  const bool is_by_type =
-      args.size() == 4 && SameWord(args[2], "type") && ParseClientType(args[3]).has_value();
-  const bool is_in_multi = session.client().queued.load(std::memory_order_relaxed) >= 0;
-  if ((args.size() != 2 && !is_by_type) || is_in_multi || session.face() != Face::kPlain)
-    return nullptr;
-  return session.node().is_alone() ? nullptr : &kClusterWideList;
+std::optional<std::string> ListQuestion(Session& session, Args args) {
+  Server& server = session.server();
+  if (const std::vector<uint64_t> ids = ListedIds(args); ListsOnlyIds(args, ids)) {
+    if (std::ranges::all_of(ids, [&](uint64_t id) { return server.clients().Has(id); })) return {};
+    return ClientQuestion(args);
+  }
+  const auto parsed = ParseClientFilter(server, args.subspan(2), 0, /*skips_me=*/false, 0);
+  if (!parsed.ok()) return {};
+  const bool asks = parsed->NamesClients() ? NamesRemoteClients(*parsed, server, session.face())
+                                           : session.face() == Face::kPlain;
+  if (!asks) return {};
+  if (args.size() == 2) return "";
+  if (args.size() == 4 && SameWord(args[2], "type")) return std::string(args[3]);
+  return ClientQuestion(args);
+}
+
+std::string ListForMember(Server& server, Args args, Peer, uint64_t now_ms) {
+  const Clients& clients = server.clients();
+  if (const std::vector<uint64_t> ids = ListedIds(args); ListsOnlyIds(args, ids))
+    return clients.Those(ids, now_ms);
+  const auto parsed = ParseClientFilter(server, args.subspan(2), 0, /*skips_me=*/false, now_ms);
+  if (!parsed.ok()) return {};
+  return parsed->NamesClients() ? clients.Fitting(parsed->filter, now_ms)
+                                : clients.Named(parsed->filter, now_ms);
 }
 
 void GetName(Session& session, Args, ReplyWriter& reply, uint64_t) {
@@ -142,7 +182,7 @@ constexpr SessionCommand kClientCommands[] = {
              .arity = 2,
              .flags = kAnyTime,
              .acl = kAclConnection,
-             .summary = "Tells the number by which this node knows the caller.",
+             .summary = "Tells the number by which all nodes know the caller.",
              .since = "5.0.0",
              .group = "connection",
              .complexity = "O(1)"},
@@ -169,7 +209,8 @@ constexpr SessionCommand kClientCommands[] = {
                  "[client-type=TYPE <NORMAL|MASTER|REPLICA|PUBSUB>] [ID client-id:integer]...",
              .tips = "nondeterministic_output"},
      .run = ClientList,
-     .at_node = ClientListAtNode},
+     .question = ListQuestion,
+     .for_member = ListForMember},
     {.row = {.name = "client|getname",
              .arity = 2,
              .flags = kAnyTime,

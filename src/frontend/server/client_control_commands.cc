@@ -13,15 +13,39 @@
 namespace kindred {
 namespace {
 
-void Kill(Session& session, Args args, ReplyWriter& reply, uint64_t now_ms) {
+// Of answers that are numbers of clients.
+size_t SumOfMemberAnswers(Session& session) {
+  size_t sum = 0;
+  for (const auto& [peer, count] : session.TakeMemberAnswers())
+    sum += static_cast<size_t>(ParseInt64(count).value_or(0));
+  return sum;
+}
+
+absl::StatusOr<ParsedClientFilter> ParseKill(Server& server, Args args, uint64_t me,
+                                             uint64_t now_ms) {
   const std::string_view by_address[] = {"addr", args[2], "skipme", "no"};
-  const std::optional<ClientFilter> filter =
-      ParseClientFilter(session, args.size() == 3 ? Args(by_address) : args.subspan(2),
-                        /*skips_me=*/true, now_ms, reply);
-  if (!filter.has_value()) return;
-  const Clients::Killed killed = session.server().clients().Kill(*filter, session.client().id);
+  return ParseClientFilter(server, args.size() == 3 ? Args(by_address) : args.subspan(2), me,
+                           /*skips_me=*/true, now_ms);
+}
+
+std::optional<std::string> KillQuestion(Session& session, Args args) {
+  const auto parsed = ParseKill(session.server(), args, 0, 0);
+  if (!parsed.ok() || !NamesRemoteClients(*parsed, session.server(), session.face())) return {};
+  return ClientQuestion(args);
+}
+
+std::string KillForMember(Server& server, Args args, Peer, uint64_t now_ms) {
+  const auto parsed = ParseKill(server, args, 0, now_ms);
+  return std::to_string(parsed.ok() ? server.clients().Kill(parsed->filter, 0).others : 0);
+}
+
+void Kill(Session& session, Args args, ReplyWriter& reply, uint64_t now_ms) {
+  const uint64_t me = session.client().id;
+  const auto parsed = ParseKill(session.server(), args, me, now_ms);
+  if (!parsed.ok()) return reply.Error(std::string(parsed.status().message()));
+  const Clients::Killed killed = session.server().clients().Kill(parsed->filter, me);
   if (killed.self) session.CloseWhenAnswered();  // It still hears what came of it.
-  const size_t count = killed.others + (killed.self ? 1 : 0);
+  const size_t count = killed.others + (killed.self ? 1 : 0) + SumOfMemberAnswers(session);
   if (args.size() > 3) {
     reply.Integer(static_cast<int64_t>(count));
   } else if (count > 0) {
@@ -31,7 +55,7 @@ void Kill(Session& session, Args args, ReplyWriter& reply, uint64_t now_ms) {
   }
 }
 
-void PauseClients(Session& session, Args args, ReplyWriter& reply, uint64_t now_ms) {
+void BeginPause(Pause& pause, Args args, ReplyWriter& reply, uint64_t now_ms) {
   uint64_t timeout_ms = 0;
   Pause::What what = Pause::What::kAll;
   if (args.size() > 4) return reply.Error(SubcommandSyntax(args[1], "CLIENT"));
@@ -43,13 +67,40 @@ void PauseClients(Session& session, Args args, ReplyWriter& reply, uint64_t now_
   }
   if (!ExpectTimeoutMs(args[2], &timeout_ms, reply)) return;
   if (timeout_ms > INT64_MAX - now_ms) return reply.Error("ERR timeout is out of range");
-  session.server().pause().Begin(what, now_ms + timeout_ms, now_ms);
+  pause.Begin(what, now_ms + timeout_ms, now_ms);
   reply.Simple("OK");
 }
 
+void PauseClients(Session& session, Args args, ReplyWriter& reply, uint64_t now_ms) {
+  BeginPause(session.server().pause(), args, reply, now_ms);
+}
+
+// On the standalone port the cluster is one server.
+std::optional<std::string> PauseQuestion(Session& session, Args args) {
+  if (session.face() != Face::kPlain) return {};
+  return ClientQuestion(args);
+}
+
+std::string PauseForMember(Server& server, Args args, Peer, uint64_t now_ms) {
+  std::string answer;
+  ReplyWriter reply(&answer, 2);
+  BeginPause(server.relayed_pause(), args, reply, now_ms);
+  return answer;
+}
+
+void EndPauses(Server& server) {
+  server.pause().End();
+  server.relayed_pause().End();
+}
+
 void Unpause(Session& session, Args, ReplyWriter& reply, uint64_t) {
-  session.server().pause().End();
+  EndPauses(session.server());
   reply.Simple("OK");
+}
+
+std::string UnpauseForMember(Server& server, Args, Peer, uint64_t) {
+  EndPauses(server);
+  return {};
 }
 
 // Neither OFF nor SKIP is answered.
@@ -68,22 +119,43 @@ void Reply(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   }
 }
 
+bool HasUnblockReason(Args args) {
+  return args.size() == 4 && (SameWord(args[3], "timeout") || SameWord(args[3], "error"));
+}
+
+// False: no such client is blocked at this node.
+bool UnblockHere(Server& server, Args args) {
+  const bool as_error = args.size() == 4 && SameWord(args[3], "error");
+  bool was_blocked = false;
+  server.clients().With(
+      static_cast<uint64_t>(ParseInt64(args[2]).value_or(0)), [&](Client& client) {
+        was_blocked = client.awaits_element;
+        if (!was_blocked) return;
+        client.unblock = as_error ? Client::Unblock::kAsError : Client::Unblock::kAsTimeout;
+        if (client.wake != nullptr) client.wake();
+      });
+  return was_blocked;
+}
+
+std::optional<std::string> UnblockQuestion(Session& session, Args args) {
+  const int64_t id = ParseInt64(args[2]).value_or(0);
+  const bool is_valid = id > 0 && (args.size() == 3 || HasUnblockReason(args));
+  if (!is_valid || session.server().clients().Has(static_cast<uint64_t>(id))) return {};
+  return ClientQuestion(args);
+}
+
+std::string UnblockForMember(Server& server, Args args, Peer, uint64_t) {
+  return UnblockHere(server, args) ? "1" : "0";
+}
+
 void Unblock(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   int64_t id = 0;
   if (args.size() > 4) {
     reply.Error(SubcommandSyntax(args[1], "CLIENT"));
-  } else if (args.size() == 4 && !SameWord(args[3], "timeout") && !SameWord(args[3], "error")) {
+  } else if (args.size() == 4 && !HasUnblockReason(args)) {
     reply.Error(kUnblockReason);
   } else if (ExpectInteger(args[2], &id, reply)) {
-    const bool as_error = args.size() == 4 && SameWord(args[3], "error");
-    bool was_blocked = false;
-    session.server().clients().With(static_cast<uint64_t>(id), [&](Client& client) {
-      was_blocked = client.awaits_element;
-      if (!was_blocked) return;
-      client.unblock = as_error ? Client::Unblock::kAsError : Client::Unblock::kAsTimeout;
-      if (client.wake != nullptr) client.wake();
-    });
-    reply.Integer(was_blocked ? 1 : 0);
+    reply.Integer(UnblockHere(session.server(), args) || SumOfMemberAnswers(session) > 0 ? 1 : 0);
   }
 }
 
@@ -97,7 +169,7 @@ constexpr std::string_view kClientControlHelp[] = {
     "GETNAME",
     "    Reads the label that CLIENT SETNAME has set.",
     "ID",
-    "    Tells the number by which this node knows the caller.",
+    "    Tells the number by which all nodes know the caller.",
     "INFO",
     "    Shows the caller's own line of CLIENT LIST.",
     "KILL <ip:port>",
@@ -154,7 +226,9 @@ constexpr SessionCommand kClientControlCommands[] = {
                  "filter=old-format|new-format=<[ID client-id:integer]|[client-type=TYPE "
                  "<NORMAL|MASTER|SLAVE|REPLICA|PUBSUB>]|[USER username]|[ADDR addr]|[LADDR laddr]|"
                  "[skipme=SKIPME <YES|NO>]|[MAXAGE maxage:integer]>..."},
-     .run = Kill},
+     .run = Kill,
+     .question = KillQuestion,
+     .for_member = KillForMember},
     {.row = {.name = "client|pause",
              .arity = -3,
              .flags = kFlagAdmin | kControlAnyTime,
@@ -164,7 +238,9 @@ constexpr SessionCommand kClientControlCommands[] = {
              .group = "connection",
              .complexity = "O(1)",
              .arguments = "timeout:integer [mode=WRITE|ALL]"},
-     .run = PauseClients},
+     .run = PauseClients,
+     .question = PauseQuestion,
+     .for_member = PauseForMember},
     {.row = {.name = "client|unpause",
              .arity = 2,
              .flags = kFlagAdmin | kControlAnyTime,
@@ -173,7 +249,9 @@ constexpr SessionCommand kClientControlCommands[] = {
              .since = "6.2.0",
              .group = "connection",
              .complexity = "O(N) for N paused clients"},
-     .run = Unpause},
+     .run = Unpause,
+     .question = PauseQuestion,
+     .for_member = UnpauseForMember},
     {.row = {.name = "client|reply",
              .arity = 3,
              .flags = kControlAnyTime,
@@ -194,7 +272,9 @@ constexpr SessionCommand kClientControlCommands[] = {
              .group = "connection",
              .complexity = "Up to O(N) for N clients",
              .arguments = "client-id:integer [unblock-type=TIMEOUT|ERROR]"},
-     .run = Unblock},
+     .run = Unblock,
+     .question = UnblockQuestion,
+     .for_member = UnblockForMember},
     {.row = HelpRow("client|help", "5.0.0", "connection", kAclConnection),
      .run = ClientControlHelp},
 };

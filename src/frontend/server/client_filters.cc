@@ -10,8 +10,8 @@
 #include "clients/session_errors.h"
 #include "command/handler_tools.h"
 #include "fmt/format.h"
+#include "resp/errors.h"
 #include "session/server.h"
-#include "session/session.h"
 
 namespace kindred {
 namespace {
@@ -97,7 +97,7 @@ ParsedTest IdTest(Args* values) {
 }
 
 // Takes its values from the front of `values`.
-ParsedTest ParseClientTest(Session& session, std::string_view name, Args* values, uint64_t now_ms) {
+ParsedTest ParseClientTest(Server& server, std::string_view name, Args* values, uint64_t now_ms) {
   if (name == "id") return IdTest(values);
   const std::string_view value = values->front();
   *values = values->subspan(1);
@@ -109,39 +109,58 @@ ParsedTest ParseClientTest(Session& session, std::string_view name, Args* values
     if (!type) return BadFilter(UnknownClientType(value));
     return [type](const Client& client, const ClientWords&) { return client.type() == type; };
   }
-  if (name == "user" && session.server().acl().Now().users->Find(value) == nullptr)
+  if (name == "user" && server.acl().Now().users->Find(value) == nullptr)
     return BadFilter(NoSuchUser(value));
   return TextTest(name, std::string(value));
+}
+
+void NoteNamedClients(std::string_view name, Args values, ParsedClientFilter* parsed) {
+  if (name == "addr") parsed->address = values.front();
+  if (name == "user" || name == "name") parsed->has_user_or_name = true;
+  if (name != "id") return;
+  for (const std::string_view id : values)
+    parsed->ids.insert(static_cast<uint64_t>(ParseInt64(id).value_or(0)));
 }
 
 }  // namespace
 
 // Of a filter that is named twice, the last one counts.
-std::optional<ClientFilter> ParseClientFilter(Session& session, Args words, bool skips_me,
-                                              uint64_t now_ms, ReplyWriter& reply) {
+absl::StatusOr<ParsedClientFilter> ParseClientFilter(Server& server, Args words, uint64_t me,
+                                                     bool skips_me, uint64_t now_ms) {
+  ParsedClientFilter parsed;
   std::map<std::string, ClientTest> tests;
   while (!words.empty()) {
     const std::string name = absl::AsciiStrToLower(std::string(words[0]));
     words = words.subspan(1);
-    if (words.empty() || name == "not-maxage" || name == "not-idle")
-      return reply.Error(kSyntax), std::nullopt;
+    if (words.empty() || name == "not-maxage" || name == "not-idle") return BadFilter(kSyntax);
     if (name == "skipme" && (SameWord(words[0], "yes") || SameWord(words[0], "no"))) {
       skips_me = SameWord(words[0], "yes");
       words = words.subspan(1);
       continue;
     }
     const bool is_negated = name.starts_with("not-");
-    ParsedTest test = ParseClientTest(session, name.substr(is_negated ? 4 : 0), &words, now_ms);
-    if (!test.ok()) return reply.Error(std::string(test.status().message())), std::nullopt;
+    const Args values = words;
+    ParsedTest test = ParseClientTest(server, name.substr(is_negated ? 4 : 0), &words, now_ms);
+    if (!test.ok()) return test.status();
+    NoteNamedClients(name, values.first(values.size() - words.size()), &parsed);
     tests[name] = is_negated ? std::not_fn(*std::move(test)) : *std::move(test);
   }
-  ClientFilter filter;
+  ClientFilter& filter = parsed.filter;
   for (auto& [name, test] : tests) filter.tests.push_back(std::move(test));
   if (skips_me) {
-    filter.tests.emplace_back(
-        [me = session.client().id](const Client& client, const auto&) { return client.id != me; });
+    filter.tests.emplace_back([me](const Client& client, const auto&) { return client.id != me; });
   }
-  return filter;
+  return parsed;
+}
+
+bool NamesRemoteClients(const ParsedClientFilter& parsed, Server& server, Face face) {
+  const Clients& clients = server.clients();
+  if (!parsed.ids.empty())
+    return !std::ranges::all_of(parsed.ids, [&](uint64_t id) { return clients.Has(id); });
+  if (face != Face::kPlain) return false;
+  if (!parsed.address.has_value()) return parsed.has_user_or_name;
+  // One source port can serve connections to several nodes, and Unix sockets have no ports.
+  return !parsed.address->starts_with('/') && !clients.HasAddress(*parsed.address);
 }
 
 }  // namespace kindred

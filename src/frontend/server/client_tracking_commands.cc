@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/number.h"
 #include "clients/session_errors.h"
 #include "command/handler_tools.h"
 #include "resp/errors.h"
@@ -77,25 +78,51 @@ std::string_view WhyNot(const TrackingOptions& before, const TrackingOptions& ne
   return before.on && switches ? kTrackingSwitchOpt : std::string_view();
 }
 
-void Track(Session& session, Args args, ReplyWriter& reply, uint64_t) {
-  const TrackingOptions& before = session.tracking();
+// Nothing: an error is written.
+std::optional<TrackingOptions> ParseTracking(const TrackingOptions& before, Args args,
+                                             ReplyWriter& reply) {
+  const auto refuse = [&reply](std::string_view error) {
+    reply.Error(error);
+    return std::nullopt;
+  };
   TrackingOptions next;
   std::vector<std::string_view> prefixes;
-  if (!ParseOptions(args.subspan(3), &next, &prefixes, reply)) return;
-  next.on = SameWord(args[2], "on");
-  if (!next.on && !SameWord(args[2], "off")) return reply.Error(kSyntax);
-  if (!next.on) {
-    session.SetTracking({});
-    session.HoldReplyUntilHeard();
-    return reply.Simple("OK");
-  }
+  if (!ParseOptions(args.subspan(3), &next, &prefixes, reply)) return std::nullopt;
+  if (SameWord(args[2], "off")) return TrackingOptions();
+  if (!SameWord(args[2], "on")) return refuse(kSyntax);
+  next.on = true;
   const std::string_view why = WhyNot(before, next, !prefixes.empty());
-  if (!why.empty()) return reply.Error(why);
+  if (!why.empty()) return refuse(why);
   if (next.broadcast) {
     next.prefixes = before.prefixes;
-    if (const auto overlap = AddPrefixes(prefixes, &next)) return reply.Error(*overlap);
+    if (const auto overlap = AddPrefixes(prefixes, &next)) return refuse(*overlap);
   }
-  if (!session.SetTracking(std::move(next))) return reply.Error(kTrackingNoRedirect);
+  return next;
+}
+
+// The members are asked for a target that is not here, as CLIENT TRACKING target.
+std::optional<std::string> TrackQuestion(Session& session, Args args) {
+  std::string unused;
+  ReplyWriter errors(&unused, 2);
+  const std::optional<TrackingOptions> next = ParseTracking(session.tracking(), args, errors);
+  if (!next || next->redirect == 0 || session.server().clients().Has(next->redirect)) return {};
+  const std::string target = std::to_string(next->redirect);
+  const std::string_view words[] = {"client", "tracking", target};
+  return ClientQuestion(words);
+}
+
+std::string TrackForMember(Server& server, Args args, Peer from, uint64_t now_ms) {
+  const auto target = static_cast<uint64_t>(ParseInt64(args[2]).value_or(0));
+  return server.tracking().AcceptRedirect(from, target, now_ms) ? "1" : "0";
+}
+
+void Track(Session& session, Args args, ReplyWriter& reply, uint64_t) {
+  std::optional<TrackingOptions> next = ParseTracking(session.tracking(), args, reply);
+  if (!next.has_value()) return;
+  for (const auto& [peer, has_target] : session.TakeMemberAnswers()) {
+    if (has_target == "1") next->redirect_node = peer;
+  }
+  if (!session.SetTracking(*std::move(next))) return reply.Error(kTrackingNoRedirect);
   session.HoldReplyUntilHeard();
   reply.Simple("OK");
 }
@@ -151,7 +178,9 @@ constexpr SessionCommand kClientTrackingCommands[] = {
              .complexity = "O(1) without prefixes",
              .arguments = "status=ON|OFF [REDIRECT client-id:integer] [PREFIX prefix]* "
                           "[bcast=BCAST] [optin=OPTIN] [optout=OPTOUT] [noloop=NOLOOP]"},
-     .run = Track},
+     .run = Track,
+     .question = TrackQuestion,
+     .for_member = TrackForMember},
     {.row = {.name = "client|caching",
              .arity = 3,
              .flags = kTrackingAnyTime,

@@ -1,7 +1,5 @@
 // MEMORY: what the whole process takes. MEMORY USAGE, of one key, is a command on keys, and stands
 // with the container.
-#include <algorithm>
-
 #include "fmt/format.h"
 #include "server/command_families.h"
 #include "server/help.h"
@@ -14,31 +12,6 @@ namespace {
 constexpr uint64_t kMebibyte = 1 << 20;
 // Below it, figures say little.
 constexpr uint64_t kLittleBytes = 5 * kMebibyte;
-
-struct MemoryFigures {
-  ProcessFacts process;
-  uint64_t peak = 0;
-  uint64_t startup = 0;
-  uint64_t clients = 0;
-  uint64_t keys = 0;
-
-  uint64_t used() const { return process.used_memory_bytes; }
-  uint64_t overhead() const { return std::min(used(), startup + clients); }
-  uint64_t dataset() const { return used() - overhead(); }
-};
-
-MemoryFigures MemoryFiguresOf(Session& session) {
-  Server& server = session.server();
-  MemoryFigures figures;
-  figures.process = server.Measure();
-  figures.peak = server.used_memory_peak_bytes();
-  figures.startup = server.startup_memory_bytes();
-  figures.clients = server.clients().figures().memory_bytes;
-  for (const Counts::Number& number : server.CountKeys(session.face())) {
-    figures.keys += static_cast<uint64_t>(std::max<int64_t>(0, number.keys));
-  }
-  return figures;
-}
 
 double MemoryRatio(uint64_t a, uint64_t b) {
   return b == 0 ? 1.0 : static_cast<double>(a) / static_cast<double>(b);
@@ -85,62 +58,67 @@ class MemoryStats {
   std::string bytes_;
 };
 
-void WriteStats(Session& session, Args, ReplyWriter& reply, uint64_t) {
-  const MemoryFigures f = MemoryFiguresOf(session);
-  const ProcessFacts& p = f.process;
+void WriteStats(Session& session, Args, ReplyWriter& reply, uint64_t now_ms) {
+  const InfoFacts facts = session.server().BasicFacts(now_ms);
+  const UsedMemory used = UsedMemoryOf(facts);
+  const ProcessFacts& p = facts.process;
+  const uint64_t allocated = p.used_memory_bytes;
   MemoryStats stats(reply.protocol());
-  stats.Number("peak.allocated", f.peak).Number("total.allocated", f.used());
-  stats.Number("startup.allocated", f.startup).Number("replication.backlog", 0);
-  stats.Number("clients.slaves", 0).Number("clients.normal", f.clients);
+  stats.Number("peak.allocated", used.peak).Number("total.allocated", used.bytes);
+  stats.Number("startup.allocated", used.startup).Number("replication.backlog", 0);
+  stats.Number("clients.slaves", 0).Number("clients.normal", facts.client_figures.memory_bytes);
   stats.Number("cluster.links", 0).Number("aof.buffer", 0).Number("lua.caches", 0);
   stats.Number("functions.caches", 0);
   const std::vector<Counts::Number> databases = session.server().CountKeys(session.face());
+  uint64_t keys = 0;
   for (size_t db = 0; db < databases.size(); ++db) {
-    if (databases[db].keys > 0) stats.Database(db);
+    if (databases[db].keys <= 0) continue;
+    stats.Database(db);
+    keys += static_cast<uint64_t>(databases[db].keys);
   }
-  stats.Number("overhead.total", f.overhead()).Number("keys.count", f.keys);
-  stats.Number("keys.bytes-per-key", f.keys == 0 ? 0 : f.dataset() / f.keys);
-  stats.Number("dataset.bytes", f.dataset());
-  const uint64_t after_startup = f.used() - std::min(f.used(), f.startup);
-  stats.Part("dataset.percentage", 100 * MemoryRatio(f.dataset(), after_startup));
-  stats.Part("peak.percentage", 100 * MemoryRatio(f.used(), f.peak));
-  stats.Number("allocator.allocated", f.used()).Number("allocator.active", p.active_bytes);
+  stats.Number("overhead.total", used.overhead).Number("keys.count", keys);
+  stats.Number("keys.bytes-per-key", keys == 0 ? 0 : used.dataset() / keys);
+  stats.Number("dataset.bytes", used.dataset());
+  stats.Part("dataset.percentage", 100 * MemoryRatio(used.dataset(), used.since_startup()));
+  stats.Part("peak.percentage", 100 * MemoryRatio(used.bytes, used.peak));
+  stats.Number("allocator.allocated", allocated).Number("allocator.active", p.active_bytes);
   stats.Number("allocator.resident", p.resident_bytes);
-  stats.Part("allocator-fragmentation.ratio", MemoryRatio(p.active_bytes, f.used()));
-  stats.Number("allocator-fragmentation.bytes", p.active_bytes - f.used());
+  stats.Part("allocator-fragmentation.ratio", MemoryRatio(p.active_bytes, allocated));
+  stats.Number("allocator-fragmentation.bytes", p.active_bytes - allocated);
   stats.Part("allocator-rss.ratio", MemoryRatio(p.resident_bytes, p.active_bytes));
   stats.Number("allocator-rss.bytes", p.resident_bytes - p.active_bytes);
   stats.Part("rss-overhead.ratio", MemoryRatio(p.rss_bytes, p.resident_bytes));
   stats.Number("rss-overhead.bytes", p.rss_bytes - p.resident_bytes);
-  stats.Part("fragmentation", MemoryRatio(p.rss_bytes, f.used()));
-  stats.Number("fragmentation.bytes", p.rss_bytes - f.used());
+  stats.Part("fragmentation", MemoryRatio(p.rss_bytes, allocated));
+  stats.Number("fragmentation.bytes", p.rss_bytes - allocated);
   stats.Write(reply);
 }
 
-void MemoryDoctor(Session& session, Args, ReplyWriter& reply, uint64_t) {
-  const MemoryFigures f = MemoryFiguresOf(session);
-  if (f.used() < kLittleBytes) {
+void MemoryDoctor(Session& session, Args, ReplyWriter& reply, uint64_t now_ms) {
+  const InfoFacts facts = session.server().BasicFacts(now_ms);
+  const uint64_t allocated = facts.process.used_memory_bytes, rss = facts.process.rss_bytes;
+  const uint64_t peak = facts.used_memory_peak_bytes, clients = facts.client_figures.memory_bytes;
+  if (allocated < kLittleBytes) {
     return reply.Verbatim("Memory report: this node uses too little memory for a diagnosis.\n");
   }
   std::string report;
-  if (MemoryRatio(f.peak, f.used()) > 1.5) {
+  if (MemoryRatio(peak, allocated) > 1.5) {
     report += fmt::format(
         " * Peak memory: the peak was {}, and {} is in use now. MEMORY PURGE returns unused memory "
         "to the system.\n",
-        HumanBytes(f.peak), HumanBytes(f.used()));
+        HumanBytes(peak), HumanBytes(allocated));
   }
-  if (MemoryRatio(f.process.rss_bytes, f.used()) > 1.4 &&
-      f.process.rss_bytes > f.used() + 10 * kMebibyte) {
+  if (MemoryRatio(rss, allocated) > 1.4 && rss > allocated + 10 * kMebibyte) {
     report += fmt::format(
         " * Fragmentation: the process holds {} of memory, of which {} is in use. MEMORY PURGE may "
         "release some of it.\n",
-        HumanBytes(f.process.rss_bytes), HumanBytes(f.used()));
+        HumanBytes(rss), HumanBytes(allocated));
   }
-  if (f.clients > f.used() / 4) {
+  if (clients > allocated / 4) {
     report += fmt::format(
         " * Clients: their buffers use {}. CLIENT LIST shows each client's share, and "
         "maxmemory-clients sets a limit.\n",
-        HumanBytes(f.clients));
+        HumanBytes(clients));
   }
   if (report.empty()) {
     return reply.Verbatim("Memory report: no problems found on this node.\n");

@@ -88,12 +88,6 @@ void ClientsSection(const InfoFacts& facts, Lines lines) {
   lines("total_blocking_keys", 0)("total_blocking_keys_on_nokey", 0);
 }
 
-// What is not data: what the process took before it had any, and its clients.
-uint64_t OverheadBytes(const InfoFacts& facts) {
-  return std::min(facts.process.used_memory_bytes,
-                  facts.startup_memory_bytes + facts.client_figures.memory_bytes);
-}
-
 void AllocatorLines(const InfoFacts& facts, Lines lines) {
   const ProcessFacts& process = facts.process;
   auto ratio = [](uint64_t a, uint64_t b) { return fmt::format("{:.2f}", Ratio(a, b)); };
@@ -127,22 +121,21 @@ void CacheLines(const InfoFacts& facts, Lines lines) {
 
 void MemorySection(const InfoFacts& facts, Lines lines) {
   const ProcessFacts& process = facts.process;
-  const uint64_t used = process.used_memory_bytes;
+  const UsedMemory used = UsedMemoryOf(facts);
   auto both = [&lines](std::string name, uint64_t bytes) {
     lines(name, bytes)(name + "_human", HumanBytes(bytes));
   };
   auto percent = [](uint64_t a, uint64_t b) { return fmt::format("{:.2f}%", 100 * Ratio(a, b)); };
-  both("used_memory", used);
+  both("used_memory", used.bytes);
   both("used_memory_rss", process.rss_bytes);
-  both("used_memory_peak", facts.used_memory_peak_bytes);
-  lines("used_memory_peak_perc", percent(used, facts.used_memory_peak_bytes));
-  lines("used_memory_overhead", OverheadBytes(facts));
-  lines("used_memory_startup", facts.startup_memory_bytes);
-  const uint64_t dataset = used - OverheadBytes(facts);
-  lines("used_memory_dataset", dataset);
-  lines("used_memory_dataset_perc",
-        percent(dataset, used - std::min(used, facts.startup_memory_bytes)));
-  lines("allocator_allocated", used)("allocator_active", process.active_bytes);
+  both("used_memory_peak", used.peak);
+  lines("used_memory_peak_perc", percent(used.bytes, used.peak));
+  lines("used_memory_overhead", used.overhead)("used_memory_startup", used.startup);
+  lines("used_memory_dataset", used.dataset());
+  lines("used_memory_dataset_perc", percent(used.dataset(), used.since_startup()));
+  both("used_memory_process", process.used_memory_bytes);
+  both("used_memory_process_peak", facts.used_memory_peak_bytes);
+  lines("allocator_allocated", process.used_memory_bytes)("allocator_active", process.active_bytes);
   lines("allocator_resident", process.resident_bytes);
   both("total_system_memory", process.system_memory_bytes);
   lines("used_memory_lua", 0)("used_memory_vm_eval", 0)("used_memory_lua_human", "0B");
@@ -515,6 +508,13 @@ std::string HumanBytes(uint64_t bytes) {
     if (size < 1024 || unit == 'T') return fmt::format("{:.2f}{}", size, unit);
   }
   return {};
+}
+
+UsedMemory UsedMemoryOf(const InfoFacts& facts) {
+  if (facts.maxmemory != 0) return {.bytes = facts.kept_bytes, .peak = facts.kept_peak_bytes};
+  const uint64_t bytes = facts.process.used_memory_bytes, startup = facts.startup_memory_bytes;
+  return {bytes, facts.used_memory_peak_bytes, startup,
+          std::min(bytes, startup + facts.client_figures.memory_bytes)};
 }
 
 }  // namespace kindred

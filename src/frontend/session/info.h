@@ -35,6 +35,7 @@ struct ProcessIdentity {
   std::string commit;
   int64_t pid = 0;
   std::string run_id;  // 40 hex digits, drawn at each start.
+  uint64_t first_client_id = 1;
   uint64_t started_ms = 0;
   std::string executable;
   std::string config_file;
@@ -116,6 +117,7 @@ struct InfoFacts {
   uint64_t evicted_keys = 0;
   uint64_t kept_bytes = 0;  // of data; known only where it is bounded by
   uint64_t maxmemory = 0;   // this
+  uint64_t kept_peak_bytes = 0;
   std::string maxmemory_policy = "noeviction";
   uint64_t vnodes_to_compare = 0;
   uint64_t compared_keys = 0;
@@ -171,6 +173,19 @@ bool ShowsInfo(std::span<const std::string_view> sections, std::string_view name
 
 // "1.50M", as Redis shows sizes.
 std::string HumanBytes(uint64_t bytes);
+
+// used_memory and its relatives. With maxmemory they describe the data that counts against it,
+// since tools divide the one by the other. Without it they describe the process.
+struct UsedMemory {
+  uint64_t bytes = 0;
+  uint64_t peak = 0;
+  uint64_t startup = 0;
+  uint64_t overhead = 0;  // what the process took before it had data, and its clients
+
+  uint64_t dataset() const { return bytes - overhead; }
+  uint64_t since_startup() const { return bytes > startup ? bytes - startup : 0; }
+};
+UsedMemory UsedMemoryOf(const InfoFacts& facts);
 
 }  // namespace kindred
 

@@ -18,6 +18,7 @@
 #include "request/awaited_members.h"
 #include "request/redundancy.h"
 #include "script/eval_commands.h"
+#include "session/member_questions.h"
 
 namespace kindred {
 namespace {
@@ -43,6 +44,13 @@ uint64_t SumOfKeys(const std::vector<Counts::Number>& by_db) {
   int64_t keys = 0;
   for (const Counts::Number& number : by_db) keys += number.keys;
   return static_cast<uint64_t>(std::max<int64_t>(keys, 0));
+}
+
+uint64_t RaisePeak(std::atomic<uint64_t>& peak, uint64_t value) {
+  uint64_t before = peak.load(std::memory_order_relaxed);
+  while (before < value && !peak.compare_exchange_weak(before, value)) {
+  }
+  return std::max(before, value);
 }
 
 // All names come before any value, as in Redis.
@@ -223,6 +231,7 @@ Server::Server(const SessionFamilies& families, const Config& config, Shared& sh
       commands_(AllCommands(families)),
       with_row_(commands_.Find("with")),
       renamed_commands_(config.renamed_commands(), commands_),
+      clients_(identity_.first_client_id),
       sentinel_(config.GetText("sentinel-name"), /*tls=*/ports_.plain == 0, subscribers_),
       replica_roles_(config.GetText("replica-roles"), ports_.sentinel != 0, shared.channels(),
                      subscribers_),
@@ -252,10 +261,9 @@ Server::Server(const SessionFamilies& families, const Config& config, Shared& sh
   CHECK(with_row_ != nullptr);
   CHECK(config_.Set("notify-keyspace-events", kept_events_.value()).ok());
   PublishConfigLocked();
-  shared.report = [this](std::string_view name, bool is_for_peer, uint64_t now_ms) {
-    if (name.starts_with("report ")) return Report(name, now_ms);
-    const std::optional<ClientType> type = ParseClientType(name);
-    return is_for_peer ? clients_.Named(type, now_ms) : clients_.All(type, now_ms);
+  shared.report = [this](std::string_view question, Peer from, uint64_t now_ms) {
+    return question.starts_with("report ") ? Report(question, now_ms)
+                                           : AnswerMember(*this, question, from, now_ms);
   };
   Scripts& scripts = shared.scripts();
   scripts.set_commands(commands_);
@@ -529,10 +537,8 @@ void Server::SampleLoad(uint64_t disk_bytes, uint64_t now_ms) {
 
 ProcessFacts Server::Measure() {
   ProcessFacts facts = host_.Measure();
-  uint64_t peak = used_memory_peak_bytes_.load(std::memory_order_relaxed);
-  while (peak < facts.used_memory_bytes &&
-         !used_memory_peak_bytes_.compare_exchange_weak(peak, facts.used_memory_bytes)) {
-  }
+  RaisePeak(used_memory_peak_bytes_, facts.used_memory_bytes);
+  RaisePeak(kept_peak_bytes_, shared_.eviction().kept_bytes());
   return facts;
 }
 
@@ -561,11 +567,12 @@ InfoFacts Server::BasicFacts(uint64_t now_ms) {
       shared_.counters().expired_keys() - expired_keys_base_.load(std::memory_order_relaxed);
   facts.evicted_keys =
       shared_.eviction().evicted_keys() - evicted_keys_base_.load(std::memory_order_relaxed);
-  facts.kept_bytes = shared_.eviction().kept_bytes();
+  facts.kept_bytes = shared_.stripes().KeptBytes();
+  facts.kept_peak_bytes = RaisePeak(kept_peak_bytes_, facts.kept_bytes);
   facts.maxmemory = shared_.eviction().settings().bytes_max;
   facts.maxmemory_policy = config().GetText("maxmemory-policy");
   facts.process = Measure();
-  facts.used_memory_peak_bytes = used_memory_peak_bytes();
+  facts.used_memory_peak_bytes = Load(used_memory_peak_bytes_);
   facts.startup_memory_bytes = startup_memory_bytes_;
   FillRecords(shared_, &facts);
   FillCluster(&facts);

@@ -95,6 +95,7 @@ class Server {
   // CONFIG RESETSTAT.
   void ResetStatistics();
   Pause& pause() { return pause_; }
+  Pause& relayed_pause() { return relayed_pause_; }  // By a client of another node.
   Loading& loading() { return loading_; }
   LastBackup& last_backup() { return last_backup_; }
   // Null: there is none. It is set before the loops run, and outlives them.
@@ -168,8 +169,6 @@ class Server {
   void SampleLoad(uint64_t disk_bytes, uint64_t now_ms);
   // As of now.
   ProcessFacts Measure();
-  uint64_t used_memory_peak_bytes() const { return Load(used_memory_peak_bytes_); }
-  uint64_t startup_memory_bytes() const { return startup_memory_bytes_; }
 
   // What INFO shows, but for commands, hot keys, channels and the keyspace, which cost more.
   InfoFacts BasicFacts(uint64_t now_ms);
@@ -232,6 +231,7 @@ class Server {
   LatencyEvents latency_events_;
   Monitors monitors_;
   Pause pause_;
+  Pause relayed_pause_;
   Loading loading_;
   RdbSaver* saver_ = nullptr;
   LastBackup last_backup_{shared_.store()};
@@ -243,6 +243,7 @@ class Server {
 
   const uint64_t memory_limit_bytes_;
   std::atomic<uint64_t> used_memory_peak_bytes_{0};
+  std::atomic<uint64_t> kept_peak_bytes_{0};
   std::atomic<uint64_t> filling_since_ms_{0};     // 0: this node has what it is to hold
   std::atomic<uint64_t> filled_bytes_before_{0};  // that time
   const uint64_t startup_memory_bytes_;

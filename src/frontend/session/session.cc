@@ -115,7 +115,11 @@ void Session::OnReply(const Outbox::Reply& reply, uint64_t now_ms) {
   const bool is_try = blocked_ != nullptr && blocked_->request == reply.request;
   const bool is_step = transaction_->request != 0 && transaction_->request == reply.request;
   if (admission_ != nullptr && (is_try || is_step)) admission_->End(reply.request, now_ms);
-  if (is_try) {
+  if (reply.request == question_request_) {
+    question_request_ = 0;
+    (is_step ? transaction_->request : waits_for_) = 0;
+    if (is_step) RunSteps(now_ms);
+  } else if (is_try) {
     OnTried(reply.bytes, reply.failure, reply.after, now_ms);
   } else if (is_step) {
     TakeStep(*transaction_, reply.bytes, reply.failure, reply.after, now_ms);
@@ -133,7 +137,9 @@ void Session::TakeOutput(uint64_t durable, std::string* out) {
   if (client_.is_held) return;
   size_t before = out->size();
   if (client_.monitor && !closing_) TakeMonitored();
+  const bool closes = client_.closes_after_messages;  // first, as it is set after they are posted
   if (HasMessages() && !closing_) TakeMessages();
+  closing_ = closing_ || closes;
   // Only pushes are behind these. During a try they wait, as its reply may be older than an
   // invalidation.
   if (AwaitsElement()) chain_.MoveToEnd(kBlockedRequest);
@@ -159,7 +165,9 @@ bool Session::ReadingPaused() const {
          ((waits_for_ != 0 || stalled_ || WantsTicks()) && input_bytes() >= kInputWaitingBytesMax);
 }
 
-bool Session::CloseAfterOutput() const { return closing_ && chain_.empty(); }
+bool Session::CloseAfterOutput() const {
+  return closing_ && (chain_.empty() || (client_.closes_after_messages && AwaitsElement()));
+}
 
 void Session::OnTick(uint64_t now_ms) {
   if (AwaitsElement()) TickBlocked(now_ms);
@@ -342,6 +350,7 @@ size_t Session::Run(std::string_view input, uint64_t now_ms) {
     input_follows_ = parser_.consumed() < rest.size();
     NotePipeline(parser_.consumed(), rest.size());
     if (!args.empty() && Execute(args, consistency_, false, now_ms) == Ran::kWaits) break;
+    if (question_request_ == 0) member_answers_.reset();  // Else a step of EXEC has asked.
     // What it has published for itself comes right behind the reply.
     if (!node_.outbox().publishes.empty()) {
       server_.Deliver(&node_.outbox().publishes);

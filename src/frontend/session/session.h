@@ -29,6 +29,7 @@
 #include "pipeline/pipeline.h"
 #include "resp/command_parser.h"
 #include "session/command_timer.h"
+#include "session/member_questions.h"
 #include "session/reply_chain.h"
 #include "session/reply_window.h"
 #include "session/session_user.h"
@@ -182,6 +183,8 @@ class Session final : private Pipeline::Owner {
   void HoldReplyUntil(uint64_t sequence) { reply_after_ = sequence; }
   // The handler writes no reply: that comes from the change, for which the next command waits.
   void ChangeRoster(RosterChange change);
+  // To the command's SessionCommand::question.
+  MemberAnswers TakeMemberAnswers();
   // DEBUG SLEEP: the command is answered, and the next is run, when the time has come. For this
   // client only; others go on.
   void SleepUntil(uint64_t ms) { sleeps_until_ms_ = ms; }
@@ -286,6 +289,13 @@ class Session final : private Pipeline::Owner {
   void OnAnswered(uint64_t id, std::string_view reply, const Failure& failure, uint64_t after,
                   uint64_t now_ms) override;
 
+  // Questions to the other members (session_members.cc). True: one has been asked, and the command
+  // is to be tried again when `question_request_` is answered.
+  bool AsksMembers(const SessionCommand& command, Args args, uint64_t now_ms);
+  bool FetchesScripts(const CommandRow& row, Args args, uint64_t now_ms);
+  bool AskMembers(const std::optional<std::string>& question, uint64_t now_ms);
+  Ran AwaitMembers();
+
   // Admission control (session_admission.cc).
   Admission::Ticket TicketOf(const CommandRow& row, Args args);
   Admission::Ticket TicketOfExec();
@@ -327,6 +337,7 @@ class Session final : private Pipeline::Owner {
   Ran BeginSteps(const CommandRow& row, Args args, uint64_t now_ms);
   bool Watch(const CommandRow& row, Args args, uint64_t now_ms);
   void RunSteps(uint64_t now_ms);
+  void AwaitStep(uint64_t request, uint64_t now_ms);
   void RunSessionStep(size_t index, uint64_t now_ms);
   Submitted SubmitStep(std::string* reply, uint64_t now_ms);
   void TakeStep(Transaction& transaction, std::string_view reply, const Failure& failure,
@@ -434,11 +445,13 @@ class Session final : private Pipeline::Owner {
   bool has_dropped_reply_ = false;
   bool input_follows_ = false;  // Behind the command that runs.
   Replies replies_ = Replies::kOn;
-  uint64_t sleeps_until_ms_ = 0;                 // 0: it does not sleep.
-  uint64_t reply_after_ = 0;                     // Of the handler that runs.
-  bool reply_when_heard_ = false;                // Likewise.
-  std::unique_ptr<RosterChange> roster_change_;  // Likewise.
-  uint64_t roster_request_ = 0;                  // Of such a change that is in flight; 0: none.
+  uint64_t sleeps_until_ms_ = 0;                   // 0: it does not sleep.
+  uint64_t reply_after_ = 0;                       // Of the handler that runs.
+  bool reply_when_heard_ = false;                  // Likewise.
+  std::unique_ptr<RosterChange> roster_change_;    // Likewise.
+  uint64_t roster_request_ = 0;                    // Of such a change that is in flight; 0: none.
+  uint64_t question_request_ = 0;                  // Of a question to the members; 0: none.
+  std::shared_ptr<MemberAnswers> member_answers_;  // Null: the next command has not asked.
 
   absl::flat_hash_map<uint64_t, std::unique_ptr<FollowUp>> follow_ups_;  // By request.
   uint64_t last_waiter_ = 0;   // The last that was blocked when the current pipeline began.

@@ -8,13 +8,17 @@
 // Constant data; any thread.
 
 #include <cstdint>
+#include <optional>
 #include <span>
+#include <string>
 #include <vector>
 
 #include "command/row.h"
+#include "message/message.h"
 
 namespace kindred {
 
+class Server;
 class Session;
 
 // Writes exactly one reply.
@@ -31,6 +35,10 @@ struct SessionCommand {
   bool not_queued = false;    // Runs at once also between MULTI and EXEC.
   // The row by which the node runs these arguments; null: `run` does it.
   const CommandRow* (*at_node)(Session& session, Args args) = nullptr;
+  // What the other members are asked before `run` (session/member_questions.h), if anything; and
+  // how they answer a ClientQuestion, whose arguments have not been checked but for their number.
+  std::optional<std::string> (*question)(Session& session, Args args) = nullptr;
+  std::string (*for_member)(Server& server, Args args, Peer from, uint64_t now_ms) = nullptr;
 };
 
 using SessionFamilies = std::vector<std::span<const SessionCommand>>;

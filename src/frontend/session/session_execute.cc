@@ -51,6 +51,12 @@ bool DeclaresNoWrites(Scripts& scripts, const CommandRow& row, Args args) {
   return script != nullptr && script->no_writes;
 }
 
+// So a program can still connect to each node in turn, and pause it.
+bool PassesRelayedPause(Face face, const CommandRow& row) {
+  return face == Face::kSentinel || row.name.starts_with("client|") || row.name == "auth" ||
+         row.name == "hello" || row.name == "select";
+}
+
 // It has to wait until more has been evicted.
 bool IsThrottled(Shared& shared, const CommandRow& row) {
   return MayAddData(row) && shared.eviction().room() == Eviction::Room::kScarce &&
@@ -119,6 +125,7 @@ Session::Ran Session::Execute(Args args, const Consistency& consistency, bool wi
       row->kind == RowKind::kWrite && (row->flags & kFlagCollection) != 0 && row->blind == nullptr;
   if (has_context && needs_order) return Refuse(kContextOfCollection);
   if (cluster_client_ != nullptr && IsRedirected(*row, args, within_with, now_ms)) return Ran::kYes;
+  if (row->kind == RowKind::kScript && FetchesScripts(*row, args, now_ms)) return AwaitMembers();
   if (transaction_->open) {
     if (within_with) return Refuse(kWithInsideMulti);
     if (IsCrossSlot(*row, args)) return Reject(*row, args, kCrossSlot);
@@ -145,6 +152,7 @@ Session::Ran Session::ExecuteHere(const CommandRow& row, Args args, uint64_t now
   if (transaction_->open && (command->row.flags & kFlagNoMulti) != 0) {
     return Reject(command->row, args, kNotInTransaction);
   }
+  if (row.name == "script" && FetchesScripts(command->row, args, now_ms)) return AwaitMembers();
   const CommandRow* at_node = RowAtNode(*command, args);
   if (transaction_->open && !command->not_queued) {
     return at_node != nullptr ? Queue(command->row, *at_node, nullptr, args)
@@ -156,6 +164,7 @@ Session::Ran Session::ExecuteHere(const CommandRow& row, Args args, uint64_t now
   if (!command->may_overtake && HasToWait(command->after_all ? Awaits::kEnds : Awaits::kStarts))
     return Ran::kWaits;
   if (command->run == nullptr) return BeginSteps(command->row, args, now_ms);
+  if (AsksMembers(*command, args, now_ms)) return AwaitMembers();
   BeginUntold(command->row, args);
   reply_after_ = 0;
   std::string* out = chain_.Open();
@@ -401,9 +410,12 @@ void Session::Tell(const CommandRow& row, Args args, uint8_t db) {
 // CLIENT PAUSE, or more is written than can be evicted, indexed or compacted: the command stays in
 // the input, and is tried again with each tick.
 bool Session::IsPaused(const CommandRow& row, Args args, uint64_t now_ms) {
-  const bool is_held =
-      server_.pause().Holds(row, now_ms) && !client_.is_internal &&
-      (server_.pause().HoldsAll() || !DeclaresNoWrites(server_.shared().scripts(), row, args));
+  const auto holds = [&](const Pause& pause) {
+    return pause.Holds(row, now_ms) && !client_.is_internal &&
+           (pause.HoldsAll() || !DeclaresNoWrites(server_.shared().scripts(), row, args));
+  };
+  const bool is_held = holds(server_.pause()) ||
+                       (holds(server_.relayed_pause()) && !PassesRelayedPause(face(), row));
   const bool paused = is_held || IsThrottled(server_.shared(), row) ||
                       AwaitsIndexer(node_, row, args, db_) || AwaitsStore(row);
   if (paused != is_paused()) client_.blocked.store(paused, std::memory_order_relaxed);

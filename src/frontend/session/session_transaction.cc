@@ -156,6 +156,7 @@ void Session::RunSteps(uint64_t now_ms) {
                         step.what == Transaction::Step::What::kCommand;
     if (is_one) LogDenials(now_ms);  // The watches have been looked at, and held.
     if (is_one && IsDeniedAtExec(user_, step.index, now_ms)) {
+      member_answers_.reset();
       ++transaction.done;
       continue;
     }
@@ -163,7 +164,11 @@ void Session::RunSteps(uint64_t now_ms) {
     if (is_one) transaction.queue[step.index].db = db_;
     transaction.begun_ns = server_.host().SteadyNs();
     if (step.what == Transaction::Step::What::kSession) {
+      const Transaction::Queued& queued = transaction.queue[step.index];
+      if (AsksMembers(*queued.command, queued.args.args(), now_ms))
+        return AwaitStep(question_request_, now_ms);
       RunSessionStep(step.index, now_ms);
+      member_answers_.reset();
       if (roster_change_ == nullptr) continue;
     }
     std::string reply;
@@ -174,18 +179,21 @@ void Session::RunSteps(uint64_t now_ms) {
       TakeStep(transaction, reply, submitted.failure, submitted.after, now_ms);
       continue;
     }
-    transaction.request = submitted.id;
     if (step.what != Transaction::Step::What::kCompound) new_requests_.push_back(submitted.id);
-    if (admission_ != nullptr) admission_->Begin(submitted.id, steps_ticket_, now_ms);
-    if (transaction.first_request != 0) return;
-    transaction.first_request = submitted.id;
-    timer_.Pending(submitted.id);
-    chain_.Open();
-    chain_.Pending(submitted.id);
-    return;
+    return AwaitStep(submitted.id, now_ms);
   }
   if (transaction.outcome.empty()) LogDenials(now_ms);
   EndSteps();
+}
+
+void Session::AwaitStep(uint64_t request, uint64_t now_ms) {
+  transaction_->request = request;
+  if (admission_ != nullptr) admission_->Begin(request, steps_ticket_, now_ms);
+  if (transaction_->first_request != 0) return;
+  transaction_->first_request = request;
+  timer_.Pending(request);
+  chain_.Open();
+  chain_.Pending(request);
 }
 
 void Session::RunSessionStep(size_t index, uint64_t now_ms) {

@@ -430,6 +430,7 @@ def test_clients_go_on_waiting_when_the_primary_is_killed(directory):
 def test_client_list_shows_the_named_clients_of_other_nodes(directory):
     cluster = start(directory)
     named = [server.client() for server in cluster]
+    far_ids = [client("client", "id") for client in named[1:]]
     for server, client in zip(cluster, named):
         client("client", "setname", f"at-{server.port}")
         client.send("blpop", "q", FOR_EVER)
@@ -445,7 +446,7 @@ def test_client_list_shows_the_named_clients_of_other_nodes(directory):
     with cluster[0].client(timeout=30) as client, cluster[1].client() as nameless:
         assert nameless("ping") == "PONG"
         assert names(client) == [f"at-{server.port}" for server in cluster]
-        far = [line for line in listed(client) if line["id"] == "0"]
+        far = [line for line in listed(client) if int(line["id"]) in far_ids]
         assert sorted((line["name"], line["cmd"], line["flags"]) for line in far) == [
             (f"at-{server.port}", "blpop", "b") for server in cluster[1:]]
         with Client(cluster[0].cluster_port) as of_cluster_port:

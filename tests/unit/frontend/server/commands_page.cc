@@ -56,13 +56,20 @@ constexpr CommandDifference kDifferences[] = {
      "Writes an [RDB file](../operate/backup.md#rdb-files-for-redis) if `dbfilename` is set, and "
      "else does nothing.",
      true},
-    {"client|kill", kOfThisNode},
+    {"client|kill",
+     "Filters that name clients also reach [other "
+     "nodes](../develop/load-balancers.md#client-commands)."},
     {"client|list",
-     "Lists this node's clients, and on the standalone port also the named ones of other nodes.",
+     "Lists this node's clients, and on the standalone port also the named ones of other nodes. "
+     "`ID` finds a client at any node.",
      true},
-    {"client|unblock", kOfThisNode},
+    {"client|pause", "On the standalone port it applies to all nodes."},
+    {"client|unpause", "On the standalone port it applies to all nodes."},
     {"client|no-touch", "Shows in `CLIENT LIST`, but reads still count as uses for eviction."},
     {"cluster|count-failure-reports", "Nodes do not report each other, so there are none."},
+    {"cluster|countkeysinslot", "0 unless this node is the slot's master."},
+    {"cluster|getkeysinslot",
+     "Empty unless this node is the slot's master, or the connection has lately used that slot."},
     {"cluster|meet", "Joins this empty, single node to the other node's cluster.", true},
     {"config|set",
      "Changes this node only, but `requirepass` and `colocate` the whole cluster. `colocate` "
