@@ -136,6 +136,16 @@ groups:
           summary: "Clients of {{ $labels.instance }} were not told whether their writes took effect."
           action: Run `kindred status`, and see the causes in docs/operate/overload.md, Retries.
 
+      - alert: KindredNearMaxmemory
+        expr: |
+          kindred_used_memory_bytes
+            / ignoring (policy) (kindred_maxmemory_bytes{policy="noeviction"} > 0) > 0.9
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The data of {{ $labels.instance }} is above 90% of maxmemory."
+          action: Raise maxmemory, add a node, or delete keys. At the limit, writes get OOM.
+
       - alert: KindredDiskFilling
         expr: |
           kindred_disk_free_bytes / kindred_disk_size_bytes < 0.1

@@ -291,6 +291,35 @@ tests:
               action: Run `kindred status`, and see the causes in docs/operate/overload.md, Retries.
       - {alertname: KindredUnknownOutcomes, eval_time: 15m, exp_alerts: []}
 
+  - name: data near maxmemory, below it, without a limit, and in a full cache
+    interval: 1m
+    input_series:
+      - series: kindred_used_memory_bytes{job="kindred",instance="a"}
+        values: 95x6
+      - series: kindred_maxmemory_bytes{job="kindred",instance="a",policy="noeviction"}
+        values: 100x6
+      - series: kindred_used_memory_bytes{job="kindred",instance="b"}
+        values: 85x6
+      - series: kindred_maxmemory_bytes{job="kindred",instance="b",policy="noeviction"}
+        values: 100x6
+      - series: kindred_used_memory_bytes{job="kindred",instance="c"}
+        values: 95x6
+      - series: kindred_maxmemory_bytes{job="kindred",instance="c",policy="noeviction"}
+        values: 0x6
+      - series: kindred_used_memory_bytes{job="kindred",instance="d"}
+        values: 100x6
+      - series: kindred_maxmemory_bytes{job="kindred",instance="d",policy="allkeys-lru"}
+        values: 100x6
+    alert_rule_test:
+      - {alertname: KindredNearMaxmemory, eval_time: 4m, exp_alerts: []}
+      - alertname: KindredNearMaxmemory
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {job: kindred, instance: a, severity: warning}
+            exp_annotations:
+              summary: "The data of a is above 90% of maxmemory."
+              action: Raise maxmemory, add a node, or delete keys. At the limit, writes get OOM.
+
   - name: a disk is nearly full or fills quickly; one at 30% stays there
     interval: 1m
     input_series:

@@ -63,7 +63,8 @@ def test_a_store_that_is_behind_shows_it(directory):
     if reason := why_no_faults():
         raise unittest.SkipTest(reason)
     disk = FaultyDisk(directory)
-    server = disk.server(directory, "--cache-bytes", "256mb").start().wait_ready()
+    server = disk.server(directory, "--cache-bytes", "256mb", "--maxmemory", "1gb")
+    server.start().wait_ready()
     disk.fail("stall", errno.EIO, files=".blob")
     with Console(server) as console, server.client() as client:
         console.wait_for(STATES, ["Alive"])
@@ -74,6 +75,7 @@ def test_a_store_that_is_behind_shows_it(directory):
         client("del", 0)
         console.wait_for(STATES, ["Throttled"])
         wait_until(lambda: re.search(r"B dead", " ".join(console.texts("#nodes small"))))
+        wait_until(lambda: re.search(r"[1-7]% of maxmemory", " ".join(console.texts("#nodes small"))))
         disk.end()
         console.wait_for(STATES, ["Alive"])
 

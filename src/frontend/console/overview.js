@@ -32,6 +32,10 @@ function diskNotes(info) {
   return notes.filter(([bytes]) => bytes > 0).map(([bytes, what]) => el("small", `${size(Number(bytes))} ${what}`));
 }
 
+function limitNotes({ maxmemory, maxmemory_data: used }) {
+  return maxmemory > 0 ? [el("small", `${Math.round((100 * used) / maxmemory)}% of maxmemory`)] : [];
+}
+
 function nodeRow(node) {
   const index = cluster.members.indexOf(node);
   const held = cluster.ring.replicas.filter((replicas) => replicas.includes(index));
@@ -47,7 +51,7 @@ function nodeRow(node) {
       [count(held.length), el("small", `${count(first.length)} as first`)],
       load ? count(load.ops) : NONE,
       load?.p99 != null ? latency(load.p99) : NONE,
-      load ? [size(load.disk), ...diskNotes(info)] : NONE,
+      load ? [size(load.disk), ...diskNotes(info), ...limitNotes(info)] : NONE,
       info ? count(info.connected_clients) : NONE,
       info ? duration(info.uptime_in_seconds) : NONE,
     ],

@@ -233,6 +233,12 @@ void AddStorageMetrics(const MetricFacts& facts, Metrics& metrics) {
   metrics.Gauge("keys", "Keys whose primary this node is.").Add(facts.primary_keys);
   metrics.Counter("expired_keys_total", "Keys that have expired.").Add(info.expired_keys);
   metrics.Counter("evicted_keys_total", "Keys evicted for maxmemory.").Add(info.evicted_keys);
+  metrics.Gauge("maxmemory_bytes", "The limit on this node's data; 0 if there is none.")
+      .Add(info.maxmemory, {{"policy", info.maxmemory_policy}});
+  metrics
+      .Gauge("used_memory_bytes",
+             "Data that counts against maxmemory; without it, allocated memory.")
+      .Add(UsedMemoryOf(info).bytes);
   Series cache = metrics.Gauge("cache_bytes", "Memory for data in use.");
   cache.Add(info.record_bytes, {{"cache", "records"}});
   cache.Add(process.block_bytes, {{"cache", "blocks"}});

@@ -75,7 +75,8 @@ void WriteIndexes(Shared& shared, size_t count, ReplyWriter& reply) {
 }
 
 void WriteLoad(Server& server, size_t samples, uint64_t now_ms, ReplyWriter& reply) {
-  constexpr std::string_view kReported[] = {"server", "clients", "persistence", "kindred", "nodes"};
+  constexpr std::string_view kReported[] = {"server",      "clients", "memory",
+                                            "persistence", "kindred", "nodes"};
   reply.Map(3);
   reply.Bulk("info");
   reply.Bulk(server.Info(Face::kPlain, kReported, /*tells_keys=*/false, now_ms));

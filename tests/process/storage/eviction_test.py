@@ -3,6 +3,7 @@
 import time
 
 from kindred import Cluster, ReplyError, Server, free_port, info, run, wait_until
+from monitoring import Scrape
 
 MIB = 1 << 20
 VALUE = "v" * 1000
@@ -41,6 +42,33 @@ def fill(writer, reader, keys, batch=500):
         replies = writer.pipeline([("set", f"key:{first + i}", VALUE) for i in range(batch)])
         assert replies == ["OK"] * batch, set(map(str, replies))
         reader.pipeline([("get", key) for key in HOT])
+
+
+def test_used_memory_is_what_counts_against_the_limit(directory):
+    server = one_server(directory, "--maxmemory", MIB)
+
+    def memory():
+        return {name: int(text) for name, text in info(server, "memory").items() if text.isdigit()}
+
+    with server.client() as client:
+        client("hello", 3)
+        client.pipeline([("set", number, VALUE) for number in range(490)])
+        wait_until(lambda: 0.49 < memory()["used_memory"] / MIB < 0.51, what="half is used")
+        assert any(str(error_of(client, "set", number, VALUE)).startswith("OOM")
+                   for number in range(490, 2000))
+        full, stats, scrape = memory(), client("memory", "stats"), Scrape(server)
+        used = full["used_memory"]
+        assert 0.99 < used / full["maxmemory"] < 1.01
+        assert used == full["used_memory_dataset"] == scrape("used_memory_bytes")
+        assert used == stats[b"total.allocated"] == stats[b"dataset.bytes"]
+        assert scrape("maxmemory_bytes", policy="noeviction") == MIB
+        assert full["used_memory_process"] == full["allocator_allocated"] > 2 * MIB
+        client("flushall")
+        wait_until(lambda: memory()["used_memory"] == 0, what="nothing is used")
+        assert memory()["used_memory_peak"] == client("memory", "stats")[b"peak.allocated"] == used
+        client("config", "set", "maxmemory", 0)
+        unlimited = memory()
+        assert unlimited["used_memory"] == unlimited["used_memory_process"]
 
 
 def test_a_cache_that_fills_forgets_what_nobody_reads(directory):
