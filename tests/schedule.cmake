@@ -12,7 +12,7 @@ set(KINDRED_SIDE_BY_SIDE
   outage founding import live_export live_import live_import_sources local join acl metrics
   collection_conflicts reclaim rest undecodable disk_faults export sentinel majority gossip
   json_and_bloom search_twin search_schema index_rebuild search_cluster search_definitions redis_compat_search s3 migrate valkey_server_commands
-  s3_providers restore
+  s3_providers restore replica_roles redis_version
   startup_import disk_damage swapdb avg_ttl key_events report redis_settings refusals
   released_data older_peers install package surroundings config links subcommands command_list
   key_uses secrets headers finalize pushes queued_commands cold_reads)
@@ -70,6 +70,7 @@ set(KINDRED_LONG
   reclaim:*moved_away
   remove_dead:*too_few_would*,*has_the_option,*one_other_still*,*of_two_dead*
   repair:*dies_in_the_middle*,*who_interrupts*
+  replica_roles:*a_failover*,*redis_rb*
   restart:*expire_together*
   restore:*every_type,*has_expired*
   returning:*rolling_restart*

@@ -12,8 +12,8 @@ def sentinel_port(server):
     return server.port + 500
 
 
-def sentinel_cluster(directory):
-    cluster = Cluster(directory)
+def sentinel_cluster(directory, options=()):
+    cluster = Cluster(directory, options=options)
     for server in cluster:
         server.options += ["--sentinel-port", str(sentinel_port(server))]
     for server in cluster.start():
