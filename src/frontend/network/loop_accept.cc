@@ -57,8 +57,11 @@ void Loop::ListenForClients(const std::vector<int>& listeners, Face face, bool t
   for (int listener : listeners) {
     client_acceptors_.push_back(std::make_unique<Acceptor>(
         &uv_, listener, [this, face, tls](int socket, const sockaddr_storage& from) {
-          if (is_loading_)
-            return TurnAway(socket, tls, fmt::format("-{}\r\n", HasNoCluster(search().trouble)));
+          if (is_loading_) {
+            Search now = search();
+            if (now.state != Seeker::State::kSeeking) now.trouble.clear();  // it waits no longer
+            return TurnAway(socket, tls, fmt::format("-{}\r\n", HasNoCluster(now.trouble)));
+          }
           if (auto why = deps_.server.Admit(IsLoopback(reinterpret_cast<const sockaddr*>(&from)))) {
             deps_.server.statistics().OfLoop(index_).Add(Counter::kRejected);
             return TurnAway(socket, tls, fmt::format("-{}\r\n", *why));
