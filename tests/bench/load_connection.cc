@@ -92,34 +92,43 @@ LoadConnection::LoadConnection(int port, const std::string& key_prefix, const Lo
       fd_(Connect(port)),
       reader_(redisReaderCreateWithFunctions(&reply_functions), redisReaderFree) {
   reader_->privdata = faults_;
+  if (!batch.mix.empty()) {
+    std::vector<double> weights;
+    for (const WeightedCommand& command : batch.mix) {
+      Make(key_prefix, command.words, 0);
+      weights.push_back(command.weight);
+    }
+    draw_from_mix_ = {weights.begin(), weights.end()};
+    return;
+  }
   const int turns = batch.command == LoadCommand::kMixed ? batch.set_every : 1;
-  for (int turn = 0; turn < turns; ++turn) Make(key_prefix, turn * batch.pipeline);
+  for (int turn = 0; turn < turns; ++turn) Make(key_prefix, batch.words, turn * batch.pipeline);
   // Otherwise all connections of a load at a rate would send their SETs in the same interval.
   turn_ = random_() % made_.size();
 }
 
 // The batch whose first command is the connection's `begin`th.
-void LoadConnection::Make(const std::string& key_prefix, int begin) {
+void LoadConnection::Make(const std::string& key_prefix, const std::vector<std::string>& words,
+                          int begin) {
   const std::string key = key_prefix + std::string(kKeyDigits, '0');
   const std::string value(static_cast<size_t>(batch_.value_bytes), 'x');
   Made& made = made_.emplace_back();
-  bool writes = false;
   for (int i = begin; i < begin + batch_.pipeline; ++i) {
-    if (!batch_.words.empty()) {
-      AddWords(key_prefix, made);
-      writes = true;
+    if (!words.empty()) {
+      AddWords(key_prefix, words, made);
+      made.writes = words[0] != "GET";
       continue;
     }
     const bool get = batch_.command == LoadCommand::kGet ||
                      (batch_.command == LoadCommand::kMixed && i % batch_.set_every != 0);
-    writes |= !get;
+    made.writes |= !get;
     made.bytes += get ? "*2\r\n$3\r\nGET\r\n" : "*3\r\n$3\r\nSET\r\n";
     made.bytes += Bulk(key);
     made.digits.push_back(made.bytes.size() - 2 - kKeyDigits);
     if (!get) made.bytes += Bulk(value);
     if (!get && batch_.random_values) made.values.push_back(made.bytes.size() - 2 - value.size());
   }
-  if (!writes || batch_.wait == LoadWait::kNone) return;
+  if (!made.writes || batch_.wait == LoadWait::kNone) return;
   // WAITAOF needs the WAIT before it. Each of them makes the master send one REPLCONF GETACK. A
   // replica composes its answer before it syncs the writes that came with the GETACK, and does not
   // report the sync until the next GETACK or its timer of one second. With WAITAOF alone all
@@ -132,14 +141,20 @@ void LoadConnection::Make(const std::string& key_prefix, int begin) {
   }
 }
 
-void LoadConnection::AddWords(const std::string& key_prefix, Made& made) const {
+void LoadConnection::AddWords(const std::string& key_prefix, const std::vector<std::string>& words,
+                              Made& made) const {
   constexpr std::string_view kPrefix = "__prefix__";
   constexpr std::string_view kDigits = "__rand_int__";
   static_assert(kDigits.size() == kKeyDigits);
-  made.bytes += "*" + std::to_string(batch_.words.size()) + "\r\n";
-  for (std::string word : batch_.words) {
+  made.bytes += "*" + std::to_string(words.size()) + "\r\n";
+  for (std::string word : words) {
+    const bool is_value = word == "__value__";
+    if (is_value) word.assign(static_cast<size_t>(batch_.value_bytes), 'x');
     if (word.starts_with(kPrefix)) word.replace(0, kPrefix.size(), key_prefix);
     made.bytes += Bulk(word);
+    if (is_value && batch_.random_values) {
+      made.values.push_back(made.bytes.size() - 2 - word.size());
+    }
     if (word.ends_with(kDigits)) made.digits.push_back(made.bytes.size() - 2 - kKeyDigits);
   }
 }
@@ -161,7 +176,7 @@ void LoadConnection::Randomize(char* value) {
 LoadConnection::~LoadConnection() { close(fd_); }
 
 void LoadConnection::Send(const std::function<uint64_t()>& next_key) {
-  turn_ = (turn_ + 1) % made_.size();
+  turn_ = batch_.mix.empty() ? (turn_ + 1) % made_.size() : draw_from_mix_(random_);
   for (const size_t at : made_[turn_].digits) {
     uint64_t key = next_key();
     for (int i = kKeyDigits - 1; i >= 0; --i, key /= 10) {

@@ -21,12 +21,20 @@ enum class LoadCommand { kGet, kSet, kMixed };
 // What follows a batch that has a SET: nothing, WAIT 1 0, or that and WAITAOF 1 1 0.
 enum class LoadWait { kNone, kWait, kWaitAof };
 
+// One of several commands that are drawn at random. All but GET count as writes.
+struct WeightedCommand {
+  double weight = 1;
+  std::vector<std::string> words;  // as in LoadBatch
+};
+
 // What a batch holds: `pipeline` times GET or SET. Mixed: GETs, but one in `set_every` commands of
 // a connection is a SET.
 struct LoadBatch {
   // Any other command, in the place of those. `__prefix__` at the start of a word stands for the
-  // connection's prefix of keys, and `__rand_int__` at its end for the digits of a key.
+  // connection's prefix of keys, and `__rand_int__` at its end for the digits of a key. The word
+  // `__value__` stands for a value.
   std::vector<std::string> words;
+  std::vector<WeightedCommand> mix;  // in the place of `words`
   LoadCommand command = LoadCommand::kGet;
   LoadWait wait = LoadWait::kNone;
   int set_every = 10;
@@ -55,6 +63,7 @@ class LoadConnection {
 
   int fd() const { return fd_; }
   bool idle() const { return outstanding_ == 0; }
+  bool sent_write() const { return made_[turn_].writes; }
   // Bytes of the batch did not fit the socket's buffer: OnWritable has to be called.
   bool wants_to_write() const { return written_ < made_[turn_].bytes.size() && !idle(); }
 
@@ -72,10 +81,12 @@ class LoadConnection {
     std::vector<size_t> digits;  // where in bytes each key's digits begin
     std::vector<size_t> values;  // and each value that is random
     int waits = 0;               // commands after the GETs and SETs
+    bool writes = false;
   };
 
-  void Make(const std::string& key_prefix, int begin);
-  void AddWords(const std::string& key_prefix, Made& made) const;
+  void Make(const std::string& key_prefix, const std::vector<std::string>& words, int begin);
+  void AddWords(const std::string& key_prefix, const std::vector<std::string>& words,
+                Made& made) const;
   void Randomize(char* value);
   void Write();
 
@@ -85,6 +96,7 @@ class LoadConnection {
   std::mt19937_64 random_{std::random_device()()};
   std::unique_ptr<redisReader, void (*)(redisReader*)> reader_;
   std::vector<Made> made_;  // batches that take turns
+  std::discrete_distribution<size_t> draw_from_mix_;
   size_t turn_ = 0;
   size_t written_ = 0;
   int outstanding_ = 0;  // replies that are still to come

@@ -57,11 +57,11 @@ class LoadRun {
   LoadRun& operator=(const LoadRun&) = delete;
 
   LoadResult Run() {
-    const int64_t begin_ns = NowNs();
-    MakeTimetable(begin_ns);
+    begin_ns_ = NowNs();
+    MakeTimetable();
     end_ns_ =
-        plan_.fill ? kNever : begin_ns + static_cast<int64_t>(plan_.seconds * double(kSecondNs));
-    last_reply_ns_ = begin_ns;
+        plan_.fill ? kNever : begin_ns_ + static_cast<int64_t>(plan_.seconds * double(kSecondNs));
+    last_reply_ns_ = begin_ns_;
     while (true) {
       const int64_t now_ns = NowNs();
       const int64_t wake_ns = SendWhatIsDue(now_ns);
@@ -77,7 +77,7 @@ class LoadRun {
         Poll(std::clamp<int64_t>(wake_ns - now_ns, 0, kSecondNs));
       }
     }
-    result_.seconds = double(last_reply_ns_ - begin_ns) / double(kSecondNs);
+    result_.seconds = double(last_reply_ns_ - begin_ns_) / double(kSecondNs);
     return result_;
   }
 
@@ -93,7 +93,7 @@ class LoadRun {
     event.data.u64 = index;
     epoll_ctl(epoll_fd_, EPOLL_CTL_ADD, client.connection->fd(), &event);
     if (!plan_.fill) {
-      client.next_key = [this] { return plan_.zipf ? DrawZipf() : random_.Below(plan_.keys); };
+      client.next_key = [this] { return plan_.zipf > 0 ? DrawZipf() : random_.Below(plan_.keys); };
       return;
     }
     // The connections of a target take its keys in turn; the last batches may begin anew.
@@ -107,22 +107,27 @@ class LoadRun {
     };
   }
 
-  // Inverts the distribution function of the density 1/x from 1/2 to keys + 1/2.
+  // Inverts the distribution function of the density 1 / x^zipf from 1/2 to keys + 1/2.
   uint64_t DrawZipf() {
     const double share = std::ldexp(double(random_.Next() >> 11), -53);
-    const double rank = std::pow(2 * double(plan_.keys) + 1, share) / 2;
+    const double span = 2 * double(plan_.keys) + 1;
+    const double power = 1 - plan_.zipf;
+    const double rank =
+        (power == 0 ? std::pow(span, share)
+                    : std::pow(1 + share * (std::pow(span, power) - 1), 1 / power)) /
+        2;
     return std::min(static_cast<uint64_t>(rank - 0.5), plan_.keys - 1);
   }
 
   // With a rate: when each connection is to send first, and how long after that again.
-  void MakeTimetable(int64_t begin_ns) {
+  void MakeTimetable() {
     if (plan_.rate > 0) {
       interval_ns_ = static_cast<int64_t>(double(plan_.connections) * plan_.batch.pipeline *
                                           double(kSecondNs) / plan_.rate);
     }
     for (size_t i = 0; i < clients_.size(); ++i) {
-      clients_[i].due_ns =
-          begin_ns + interval_ns_ * static_cast<int64_t>(i) / static_cast<int64_t>(clients_.size());
+      clients_[i].due_ns = begin_ns_ + interval_ns_ * static_cast<int64_t>(i) /
+                                           static_cast<int64_t>(clients_.size());
     }
   }
 
@@ -166,7 +171,14 @@ class LoadRun {
   void OnReadable(Client* client) {
     const int done = client->connection->OnReadable();
     const int64_t now_ns = NowNs();
-    for (int i = 0; i < done; ++i) result_.latencies.Add((now_ns - client->from_ns) / 1000);
+    const int64_t latency_us = (now_ns - client->from_ns) / 1000;
+    const auto second = static_cast<size_t>((client->from_ns - begin_ns_) / kSecondNs);
+    if (second >= result_.each_second.size()) result_.each_second.resize(second + 1);
+    for (int i = 0; i < done; ++i) {
+      result_.latencies.Add(latency_us);
+      result_.each_second[second].Add(latency_us);
+      if (client->connection->sent_write()) result_.write_latencies.Add(latency_us);
+    }
     last_reply_ns_ = now_ns;
     if (client->connection->idle()) --busy_;
   }
@@ -188,6 +200,7 @@ class LoadRun {
   LoadResult result_;
   std::vector<Client> clients_;
   int64_t interval_ns_ = 0;
+  int64_t begin_ns_ = 0;
   int64_t end_ns_ = 0;
   int64_t last_reply_ns_ = 0;
   int busy_ = 0;  // connections with a batch under way

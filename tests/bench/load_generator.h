@@ -30,12 +30,14 @@ struct LoadPlan {
   uint64_t keys = 100'000;  // of each prefix
   double seconds = 5;
   double rate = 0;    // commands a second over all connections; 0 means as fast as it goes
-  bool zipf = false;  // the n-th key is drawn in proportion to 1/n, instead of all alike
+  double zipf = 0;    // the n-th key is drawn in proportion to 1 / n^zipf
   bool fill = false;  // each key of each target once, in order, instead of random ones for a time
 };
 
 struct LoadResult {
   LatencyHistogram latencies;
+  LatencyHistogram write_latencies;
+  std::vector<LatencyHistogram> each_second;  // by the moment from which a latency counts
   LoadFaults faults;
   double seconds = 0;  // from the first batch to the last reply
 };

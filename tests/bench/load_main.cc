@@ -2,7 +2,10 @@
 // (load_generator.h) and prints what it has measured as one line of JSON. compare.py reads that.
 #include <cstdio>
 #include <exception>
+#include <iterator>
 #include <map>
+#include <sstream>
+#include <stdexcept>
 #include <string>
 #include <vector>
 
@@ -10,6 +13,10 @@
 #include "tests/bench/load_generator.h"
 
 namespace {
+
+double P99Ms(const kindred::LatencyHistogram& latencies) {
+  return static_cast<double>(latencies.PercentileUs(0.99)) / 1000;
+}
 
 void Print(const kindred::LoadPlan& plan, const kindred::LoadResult& result) {
   const double commands = static_cast<double>(result.latencies.count());
@@ -19,13 +26,29 @@ void Print(const kindred::LoadPlan& plan, const kindred::LoadResult& result) {
   std::printf(
       "{\"operations\": %.0f, \"seconds\": %.3f, \"rate\": %.1f, \"asked_rate\": %.1f, "
       "\"p50_ms\": %.3f, \"p99_ms\": %.3f, \"max_ms\": %.3f, \"errors\": %llu, \"misses\": %llu, "
-      "\"unreplicated\": %llu}\n",
+      "\"unreplicated\": %llu, ",
       commands, result.seconds, result.seconds > 0 ? commands / result.seconds : 0, plan.rate,
       percentile_ms(0.5), percentile_ms(0.99),
       static_cast<double>(result.latencies.max_us()) / 1000,
       static_cast<unsigned long long>(result.faults.errors),
       static_cast<unsigned long long>(result.faults.misses),
       static_cast<unsigned long long>(result.faults.unreplicated));
+  std::printf("\"write_p99_ms\": %.3f, \"p99_ms_each_second\": [", P99Ms(result.write_latencies));
+  for (size_t i = 0; i < result.each_second.size(); ++i) {
+    std::printf("%s%.2f", i == 0 ? "" : ", ", P99Ms(result.each_second[i]));
+  }
+  std::printf("]}\n");
+}
+
+kindred::WeightedCommand ParseWeightedCommand(const std::string& text) {
+  kindred::WeightedCommand command;
+  std::istringstream words(text);
+  words >> command.weight;
+  command.words.assign(std::istream_iterator<std::string>(words), {});
+  if (command.weight <= 0 || command.words.empty()) {
+    throw std::invalid_argument("--mix takes a weight and a command: " + text);
+  }
+  return command;
 }
 
 }  // namespace
@@ -44,6 +67,9 @@ int main(int argc, char** argv) {
       ->transform(CLI::CheckedTransformer(commands));
   app.add_option("--words", plan.batch.words, "any other command, with __prefix__ and __rand_int__")
       ->delimiter(' ')
+      ->allow_extra_args(false);
+  std::vector<std::string> mix;
+  app.add_option("--mix", mix, "a weight and words, also __value__; once for each command of a mix")
       ->allow_extra_args(false);
   app.add_option("--set-every", plan.batch.set_every, "one in so many mixed commands is a SET")
       ->check(CLI::Range(1, 1000))
@@ -69,11 +95,13 @@ int main(int argc, char** argv) {
       ->check(CLI::NonNegativeNumber)
       ->capture_default_str();
   app.add_flag("--random-values", plan.batch.random_values, "that cannot be compressed");
-  app.add_flag("--zipf", plan.zipf, "draw the n-th key in proportion to 1/n");
+  app.add_flag("--zipf{1}", plan.zipf,
+               "draw the n-th key in proportion to 1/n, or 1/n^A with --zipf=A");
   app.add_flag("--fill", plan.fill, "each key once instead");
   CLI11_PARSE(app, argc, argv);
 
   try {
+    for (const std::string& text : mix) plan.batch.mix.push_back(ParseWeightedCommand(text));
     for (const std::string& target : targets) {
       const size_t equals = target.find('=');
       plan.targets.push_back({std::stoi(target.substr(0, equals)),

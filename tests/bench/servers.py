@@ -125,6 +125,22 @@ def redis_cluster(folder, _keys, *arguments):
         kindred.wait_until(lambda s=server: _is_settled(s), START_SECONDS,
                            f"port {server.port} has its place in the Redis Cluster")
     endpoints = [(port, f"key:{{{tag}}}:") for port, tag in _hash_tags(servers).items()]
+    return _replicated_group(servers, endpoints)
+
+
+def redis_replicated(folder, _keys):
+    """One master and its replicas."""
+    first = kindred.free_port(1 + REPLICAS)
+    servers = [Peer(
+        os.path.join(folder, f"redis-{port}"), port, "--appendonly", "yes", "--appendfsync",
+        "always", "--repl-diskless-sync-delay", "0",
+        *(("--replicaof", "127.0.0.1", first) if port != first else ())
+    ).start().wait_ready(START_SECONDS) for port in range(first, first + 1 + REPLICAS)]
+    kindred.wait_until(lambda: all(map(_replicates, servers)), START_SECONDS, "replicas are online")
+    return _replicated_group(servers, [(first, "key:")])
+
+
+def _replicated_group(servers, endpoints):
     group = Group(servers, endpoints)
     try:
         if sum(_acknowledge_without_delay(server) for server in servers):
@@ -156,14 +172,17 @@ def _acknowledge_without_delay(server):
 
 
 def _is_settled(server):
-    """The cluster is complete, and this master has its replicas or this replica has the data."""
     with server.client() as client:
-        complete = b"cluster_state:ok" in client("cluster", "info")
+        return b"cluster_state:ok" in client("cluster", "info") and _replicates(server)
+
+
+def _replicates(server):
+    """This master has its replicas, or this replica has the data."""
     replication = kindred.info(server, "replication")
     if replication["role"] == "master":
-        return complete and all("state=online" in replication.get(f"slave{number}", "")
-                                for number in range(REPLICAS))
-    return complete and replication.get("master_link_status") == "up"
+        return all("state=online" in replication.get(f"slave{number}", "")
+                   for number in range(REPLICAS))
+    return replication.get("master_link_status") == "up"
 
 
 def _hash_tags(servers):
