@@ -104,7 +104,7 @@ class RingMemtable : public rocksdb::MemTableRep {
       : MemTableRep(allocator),
         compare_(compare),
         bucket_count_(buckets),
-        arena_(buckets > 1 ? std::make_unique<HugePageArena>() : nullptr),
+        arena_(buckets == kBuckets ? std::make_unique<HugePageArena>() : nullptr),
         buckets_(New<Bucket>(buckets)),
         occupied_(New<std::atomic<uint64_t>>(buckets / kWordBits + 1)) {}
 
@@ -117,9 +117,8 @@ class RingMemtable : public rocksdb::MemTableRep {
 
   size_t bucket_count() const { return bucket_count_; }
   size_t BucketOf(const Slice& internal_key) const {
-    return std::min(
-        BucketAt(PositionOf({internal_key.data(), internal_key.size() - kInternalTagBytes})),
-        bucket_count_ - 1);
+    return BucketAt(PositionOf({internal_key.data(), internal_key.size() - kInternalTagBytes})) *
+           bucket_count_ / kBuckets;
   }
   // The first entry of the bucket that is not before `internal_key`, or null.
   Node* AtOrAfter(size_t bucket, const Slice& internal_key) const;
@@ -480,6 +479,10 @@ void ExpectRingInserts(std::span<const std::string_view> keys) {
 
 std::shared_ptr<rocksdb::MemTableRepFactory> NewRingMemtableFactory() {
   return std::make_shared<RingMemtableFactory>(kBuckets);
+}
+
+std::shared_ptr<rocksdb::MemTableRepFactory> NewCoarseRingMemtableFactory() {
+  return std::make_shared<RingMemtableFactory>(kSlots / 2);
 }
 
 std::shared_ptr<rocksdb::MemTableRepFactory> NewSkipListMemtableFactory() {

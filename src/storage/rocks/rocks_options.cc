@@ -112,7 +112,8 @@ void SetShape(const LevelShape& shape, rocksdb::ColumnFamilyOptions* options) {
 // Its tables hold only references to blobs.
 void TuneForBodies(const RocksSettings& settings, rocksdb::ColumnFamilyOptions* options) {
   SetShape(LevelShape::ForBlobs(settings.memtable_bytes), options);
-  options->memtable_factory = NewSkipListMemtableFactory();
+  if (settings.memtable_bytes >= kRingMemtableBytesMin)
+    options->memtable_factory = NewCoarseRingMemtableFactory();
   options->min_blob_size = 0;
   options->optimize_filters_for_hits = true;  // a header has told that the body is there
   options->blob_cache = nullptr;  // the record cache has them, and they would displace the headers

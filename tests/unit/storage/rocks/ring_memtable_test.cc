@@ -17,13 +17,13 @@ namespace kindred {
 namespace {
 
 // A database whose memtable is never flushed, beside an ordered map that must agree with it.
-class RingMemtableTest : public testing::TestWithParam<bool> {
+class RingMemtableTest : public testing::TestWithParam<decltype(&NewRingMemtableFactory)> {
  protected:
   RingMemtableTest() {
     rocksdb::Options options;
     options.create_if_missing = true;
     options.allow_concurrent_memtable_write = false;
-    options.memtable_factory = GetParam() ? NewRingMemtableFactory() : NewSkipListMemtableFactory();
+    options.memtable_factory = GetParam()();
     rocksdb::DB* db = nullptr;
     EXPECT_TRUE(rocksdb::DB::Open(options, directory_.path(), &db).ok());
     db_.reset(db);
@@ -167,7 +167,9 @@ TEST_P(RingMemtableTest, OrdersKeysWhoseLengthTakesOneByteOrTwo) {
   for (const auto& [key, value] : twin_) EXPECT_EQ(ValueOf(key), value);
 }
 
-INSTANTIATE_TEST_SUITE_P(HasBuckets, RingMemtableTest, testing::Bool());
+INSTANTIATE_TEST_SUITE_P(BucketCounts, RingMemtableTest,
+                         testing::Values(NewRingMemtableFactory, NewCoarseRingMemtableFactory,
+                                         NewSkipListMemtableFactory));
 
 }  // namespace
 }  // namespace kindred
