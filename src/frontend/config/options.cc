@@ -267,6 +267,8 @@ constexpr std::array kRows = {
             "Seconds in which a node reads all its files and records once, to find damage; 0 means never."),
     Enum("appendfsync", "", "always", "always|everysec|no", kStorage, kAtStart,
          "When writes are synced to disk: before the reply (always), every second (everysec), or when the operating system decides (no)."),
+    Integer("sync-interval-ms", "3", {0, 20}, kStorage, kAtStart,
+            "Under a steady load from many clients, writes wait up to this long to share a sync, which saves CPU time and disk writes. It is suspended when it lowers the write rate; 0 disables it."),
     OptionRow{"cache-bytes", "", OptionType::kShare, "33%", kMiB, kNoMax, "", kStorage, kAtStart,
               "Memory for the record cache, the block cache and the write buffers together: a size, or a percentage of the machine's or cgroup's memory (then at least 256mb)."},
     Bytes("collection-page-bytes", "", "2kb", {64, 65536}, kStorage, kAtStart,

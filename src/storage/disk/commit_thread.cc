@@ -178,7 +178,9 @@ void CommitThread::Run() {
   bool is_disk_usable = true;
   while (is_disk_usable && !queue_.closed()) {
     const TimePoint now = Clock::now();
-    if (gathering_.batches > 1 && gathering_budget_.Allows(now)) {
+    if (spacing_.is_on()) {
+      queue_.Gather(SyncSpacing::kWritesMax, gathering_since_ + settings_.sync_interval);
+    } else if (gathering_.batches > 1 && gathering_budget_.Allows(now)) {
       const TimePoint until = gathering_since_ + gathering_.longest;
       gathering_budget_.Note(queue_.Gather(gathering_.batches, until), now);
     }
@@ -214,6 +216,7 @@ bool CommitThread::CommitOnce() {
   if (sync && listeners_.on_synced) listeners_.on_synced(took);
   gathering_ = sync ? NextGathering(commit.writers, queue_.waiting(), took) : Gathering();
   gathering_since_ = begun;
+  if (settings_.fsync == AppendFsync::kAlways) spacing_.OnSync(commit.writers, begun);
   stored_keys_.OnWritten(written_keys_);
   reclaimer_.Report(dead);
   freezes_.WaitUntilNone();  // a snapshot that is taken after this has the commit
