@@ -47,6 +47,7 @@ constexpr WorldFeature kFeatures[] = {
      0},
     {"loops", &WorldOptions::loops, "each node has two event loops", 0},
     {"headers", &WorldOptions::headers, "records of a few bytes are stored with headers", 0.5},
+    {"long-strings", &WorldOptions::long_strings, "nodes avoid fetching strings of a few bytes", 0},
 };
 
 }  // namespace

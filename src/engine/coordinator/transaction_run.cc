@@ -11,8 +11,8 @@
 #include "base/hash.h"
 #include "channels/change_feed.h"
 #include "channels/writer_tag.h"
-#include "coordinator/borrowed_strings.h"
 #include "coordinator/keyspace.h"
+#include "loop/borrowed_strings.h"
 #include "loop/waits.h"
 #include "request/internal_commands.h"
 #include "resp/errors.h"
@@ -134,17 +134,20 @@ void TransactionRun::Ask(Part::Step step, std::vector<size_t> keys, Next next, c
     plan.ticket = attempt_.pause_ticket;
   if (Part::OnlyReads(step) && jobs_.size() == 1 && jobs_.front().commands->is_segment)
     plan.bytes_max = kOptionalTransactionBytesMax;
-  std::shared_ptr<const BorrowedStrings> borrowed;
+  std::shared_ptr<BorrowedStrings> borrowed;
   if (step == Part::Step::kPrepare) {
     plan.when_durable = decision_.is_open();
     plan.describe = [this](size_t key, Share::Key* share) { Describe(key, share); };
   } else if (turn.view->peer_version() >= kOutlinesVersion) {
     const bool borrows = failed_borrowings_ < kFailedBorrowingsMax &&
                          reads_.size() <= kOwnKeysMax && !jobs_.front().needs->is_slow;
-    borrowed = std::make_shared<const BorrowedStrings>(
-        parts_, reads_, borrows ? plan.keys : std::span<const size_t>(), turn);
-    plan.describe = [borrowed](size_t key, Share::Key* share) {
-      share->detail = borrowed->detail(key);
+    borrowed = std::make_shared<BorrowedStrings>(parts_.stripes, parts_.settings);
+    for (const size_t key : plan.keys) {
+      if (borrows && reads_.detail(key) == Detail::kValue)
+        borrowed->Consider(reads_.keys()[key], *turn.view);
+    }
+    plan.describe = [this, borrowed](size_t key, Share::Key* share) {
+      share->detail = borrowed->Has(share->key) ? Detail::kOutline : reads_.detail(key);
     };
   }
   auto hear = [self = shared_from_this(), step, next, borrowed, bytes_max = plan.bytes_max](
@@ -162,7 +165,8 @@ void TransactionRun::Ask(Part::Step step, std::vector<size_t> keys, Next next, c
     if (!votes.conflicts.empty()) return self->OnConflict(votes.conflicts, then);
     std::vector<size_t> lacking;
     for (auto& [key, record] : votes.records) {
-      if (borrowed != nullptr && !borrowed->Fill(key, &record, then)) lacking.push_back(key);
+      if (borrowed != nullptr && !borrowed->Fill(self->reads_.keys()[key], &record, *then.view))
+        lacking.push_back(key);
     }
     lacking.empty() ? ((*self).*next)(std::move(votes), then) : self->OnNotBorrowed(lacking, then);
   };
