@@ -5,6 +5,7 @@
   space       what the data directory takes while keys are overwritten
   expiry      the rate, the data directory and a whole SCAN while keys come that live for 5 s
   values      time and memory for large values, and for small changes of them
+  parts       the CPU time of three nodes for commands on a part of a short and of a long string
   memory      what the process takes while many clients read large values
   restart     memory, disk and the time to start after a kill, with a tenth of the keys and with all
   reference   loads --gigabytes of 10 kB values, then sends four GETs to a SET at a fixed rate
@@ -22,6 +23,7 @@ import contextlib
 import json
 import os
 import pathlib
+import random
 import signal
 import statistics
 import subprocess
@@ -33,6 +35,7 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "process/li
 import kindred  # noqa: E402  (the path has to be set first)
 from servers import Kvrocks  # noqa: E402
 from small_jobs import small_jobs  # noqa: E402
+from string_parts import cases  # noqa: E402
 
 LOAD = pathlib.Path(kindred.BINARY).parent / "tests" / "bench" / "kindred_load"
 KEY_BYTES = 16
@@ -167,6 +170,31 @@ def values(folder, _):
             row(size, f"{written:.1f}", f"{read:.1f}", max(map(peak_mib, cluster)))
 
 
+def cpu_ms(cluster: kindred.Cluster) -> float:
+    return sum(int((thread / "schedstat").read_text().split()[0]) for server in cluster
+               for thread in pathlib.Path(f"/proc/{server.pid}/task").iterdir()) / 1e6
+
+
+def parts(folder: str, _: argparse.Namespace) -> None:
+    sizes, rounds, chance = (12_000, 12_000_000, 120_000_000), 300, random.Random(1)
+    cluster = kindred.Cluster(folder).start()
+    clients = [server.client(timeout=300) for server in cluster]
+    for size in sizes:
+        clients[0]("with", "w", "all", "set", f"k{size}", os.urandom(size))
+    time.sleep(5)  # for the memtables to be flushed
+
+    def cost_ms(name: str, size: int) -> float:
+        before = cpu_ms(cluster)
+        for i in range(rounds):
+            replies = clients[i % len(clients)].pipeline(cases(f"k{size}", size, chance)[name])
+            assert not any(isinstance(reply, kindred.ReplyError) for reply in replies), replies
+        return (cpu_ms(cluster) - before) / rounds
+
+    head("ms of CPU, three nodes", *(f"{size // 1000:,} kB" for size in sizes))
+    for name in cases("k", sizes[0], chance):
+        row(name, *(f"{cost_ms(name, size):.2f}" for size in sizes))
+
+
 def memory(folder, _):
     bounds = ("--cache-bytes", "256mb", "--maxmemory-clients", "512mb")
     server = kindred.Cluster(folder, 1, (*bounds, "--request-timeout-ms", 30_000)).start()[0]
@@ -295,7 +323,7 @@ def main():
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # which ends the servers
     trials = {trial.__name__: trial
               for trial in (compaction, space, expiry, values, memory, restart, reference, deletion,
-                            jobs)}
+                            jobs, parts)}
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("trial", choices=trials)

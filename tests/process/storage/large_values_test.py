@@ -4,7 +4,8 @@ meanwhile: small commands go on at all nodes, and none fails."""
 import random
 import threading
 
-from kindred import SLOWNESS, Cluster, info, run
+from kindred import SLOWNESS, Cluster, RedisServer, free_port, info, run
+from string_parts import cases
 
 MIB = 1 << 20
 
@@ -120,6 +121,45 @@ def test_small_changes_of_a_large_value_cost_little_and_outlive_crashes(director
         cluster.restart()
         with away.client() as client:
             assert client("with", "r", "all", "get", "k") == value
+
+
+def wider_commands(size, chance):
+    """These cross many changed chunks, grow the string, or use all of it."""
+    at = chance.randrange(size)
+    return [("setrange", "k", at, bytes(chance.randrange(3000))),
+            ("bitpos", "k", 1, at), ("bitpos", "k", 0, at * 8 + 3, -1, "bit"),
+            ("bitcount", "k", at * 8 + 3, -5, "bit"), ("getrange", "k", at, at + 5000),
+            ("setbit", "k", (size + at // 10) * 8, 0),
+            ("bitfield", "k", "overflow", "fail", "incrby", "u2", (size + at // 9) * 8, 9),
+            ("bitop", "xor", "{k}xor", "k", "{k}xor"), ("bitcount", "{k}xor"),
+            ("copy", "k", "copy", "replace"), ("get", "copy"), ("mget", "k", "counter"),
+            ("get", "k")]
+
+
+def test_parts_of_a_long_string_agree_with_redis_across_kills(directory):
+    size, chance = 300_000, random.Random(1)
+    cluster = Cluster(directory).start()
+    redis = RedisServer(f"{directory}/redis", free_port()).start().wait_ready()
+
+    def compare(server, round_trips):
+        with server.client(timeout=60.0) as ours, redis.client(timeout=60.0) as theirs:
+            for commands in round_trips:
+                assert ours.pipeline(commands) == theirs.pipeline(commands), str(commands)[:500]
+
+    def use(servers):
+        for server in servers * 3:
+            compare(server, [*cases("k", size, chance).values(),
+                             *([command] for command in wider_commands(size, chance))])
+
+    compare(cluster[0], [[("set", "k", chance.randbytes(size))]])
+    use(list(cluster))
+    cluster[0].kill()
+    cluster.wait_ready(alive=2)
+    use(cluster[1:])
+    for server in cluster[1:]:
+        server.kill()
+    cluster.restart()
+    use(list(cluster))
 
 
 if __name__ == "__main__":

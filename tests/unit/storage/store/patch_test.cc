@@ -18,5 +18,18 @@ TEST(Patch, ItCountsOnceAndOnlyForItsOwnValue) {
   EXPECT_EQ(other, "v8:abc");
 }
 
+TEST(Patch, HeadsMayShrinkAndGrowInARow) {
+  PatchedValue value("first:");
+  std::string head = "first:";
+  size_t offset = 0;
+  for (const char* next : {"2:", "3rd:", "the fourth:", "5:"}) {
+    std::string edits;
+    AddEdit(offset++, {next, 1}, &edits);
+    EXPECT_TRUE(value.Apply(MakePatch(head, next, edits)));
+    head = next;
+  }
+  EXPECT_EQ(std::move(value).Finish(), "5:23t5");
+}
+
 }  // namespace
 }  // namespace kindred
