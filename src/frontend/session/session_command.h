@@ -15,6 +15,7 @@
 
 #include "command/row.h"
 #include "message/message.h"
+#include "message/outbox.h"
 
 namespace kindred {
 
