@@ -145,6 +145,7 @@ bench: deps-build-test-bench  ## Compare speed with Redis, or PEER=path/to/serve
 	$(if $(BENCH),,PEER="$(PEER)" tests/bench/transfers.py)
 	$(if $(BENCH),,PEER="$(PEER)" tests/bench/export_lag.py)
 	$(if $(BENCH),,PEER="$(PEER)" tests/bench/miss_ratio.py)
+	$(if $(BENCH),,PEER="$(PEER)" tests/bench/production_caches.py)
 	$(if $(BENCH),,KVROCKS="$(KVROCKS)" tests/bench/search.py)
 
 asan tsan: deps-build-package-test

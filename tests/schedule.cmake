@@ -20,7 +20,8 @@ set(KINDRED_SIDE_BY_SIDE
 # These are left to `make test-long`: a whole test, or with test:pattern the cases whose names match.
 # Every feature keeps a case with real processes in `make test`.
 set(KINDRED_LONG
-  bench_quick bench_quick_large bench_quick_transfers bench_quick_export bench_quick_search fuzz_search_query
+  bench_quick bench_quick_caches
+  bench_quick_large bench_quick_transfers bench_quick_export bench_quick_search fuzz_search_query
   gigabytes large_cluster memory service
   json_and_bloom_peers minio newer_commands sim_large_cluster sim_third_node
   redis_compat_node_2 redis_compat_node_3 redis_compat_killed

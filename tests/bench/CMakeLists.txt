@@ -43,6 +43,8 @@ kindred_test(bench_quick_large bench 300
   ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/compare.py --quick --large)
 kindred_test(bench_quick_export bench 300
   ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/export_lag.py --keys 5000 --members 5000 --seconds 0.5)
+kindred_test(bench_quick_caches bench 300
+  ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/production_caches.py --clusters 12 14 --keys 2000 --seconds 0.5)
 kindred_test(bench_quick_transfers bench 300
   ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/transfers.py --keys 20000 --seconds 0.3 --rounds 1)
 if(NOT KINDRED_SANITIZER)
@@ -52,5 +54,5 @@ if(NOT KINDRED_SANITIZER)
   set_property(TEST bench_quick_search APPEND PROPERTY ENVIRONMENT
     "KINDRED_VECTOR_LOAD=$<TARGET_FILE:vector_load>")
 endif()
-set_property(TEST bench_quick bench_quick_large bench_quick_transfers bench_quick_export APPEND PROPERTY ENVIRONMENT
+set_property(TEST bench_quick bench_quick_caches bench_quick_large bench_quick_transfers bench_quick_export APPEND PROPERTY ENVIRONMENT
   "KINDRED_LOAD=$<TARGET_FILE:kindred_load>" "KINDRED_PLAIN_STORE=$<TARGET_FILE:plain_store>")

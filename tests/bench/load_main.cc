@@ -26,18 +26,22 @@ void Print(const kindred::LoadPlan& plan, const kindred::LoadResult& result) {
   std::printf(
       "{\"operations\": %.0f, \"seconds\": %.3f, \"rate\": %.1f, \"asked_rate\": %.1f, "
       "\"p50_ms\": %.3f, \"p99_ms\": %.3f, \"max_ms\": %.3f, \"errors\": %llu, \"misses\": %llu, "
-      "\"unreplicated\": %llu, ",
+      "\"unreplicated\": %llu",
       commands, result.seconds, result.seconds > 0 ? commands / result.seconds : 0, plan.rate,
       percentile_ms(0.5), percentile_ms(0.99),
       static_cast<double>(result.latencies.max_us()) / 1000,
       static_cast<unsigned long long>(result.faults.errors),
       static_cast<unsigned long long>(result.faults.misses),
       static_cast<unsigned long long>(result.faults.unreplicated));
-  std::printf("\"write_p99_ms\": %.3f, \"p99_ms_each_second\": [", P99Ms(result.write_latencies));
-  for (size_t i = 0; i < result.each_second.size(); ++i) {
-    std::printf("%s%.2f", i == 0 ? "" : ", ", P99Ms(result.each_second[i]));
+  if (!plan.batch.mix.empty()) {
+    std::printf(", \"write_p99_ms\": %.3f, \"p99_ms_each_second\": [",
+                P99Ms(result.write_latencies));
+    for (size_t i = 0; i < result.each_second.size(); ++i) {
+      std::printf("%s%.2f", i == 0 ? "" : ", ", P99Ms(result.each_second[i]));
+    }
+    std::printf("]");
   }
-  std::printf("]}\n");
+  std::printf("}\n");
 }
 
 kindred::WeightedCommand ParseWeightedCommand(const std::string& text) {
