@@ -25,6 +25,7 @@
 #include <vector>
 
 #include "message/channel_messages.h"
+#include "message/outbox.h"
 
 namespace kindred {
 

@@ -80,16 +80,17 @@ MemberAnswers UnderstoodAnswers(std::string_view question, const MemberAnswers& 
   return understood;
 }
 
-std::string AnswerMember(Server& server, std::string_view question, Peer from, uint64_t now_ms) {
+std::string Server::AnswerMember(std::string_view question, Peer from, uint64_t now_ms) {
+  if (question.starts_with("report ")) return Report(question, now_ms);
   std::optional<std::string> answer;
   if (question.starts_with(kClientTopic)) {
-    answer = RunForMember(server, question.substr(kClientTopic.size()), from, now_ms);
+    answer = RunForMember(*this, question.substr(kClientTopic.size()), from, now_ms);
   } else if (question.starts_with(kInvalidateTopic)) {
-    answer = server.tracking().OnBatch(from, question.substr(kInvalidateTopic.size()), now_ms);
+    answer = tracking_.OnBatch(from, question.substr(kInvalidateTopic.size()), now_ms);
   } else if (question.starts_with(kScriptsTopic)) {
-    answer = TextsOfScripts(server.shared().scripts(), question.substr(kScriptsTopic.size()));
+    answer = TextsOfScripts(shared_.scripts(), question.substr(kScriptsTopic.size()));
   } else {
-    return server.clients().Named(ClientFilter::OfType(ParseClientType(question)), now_ms);
+    return clients_.Named(ClientFilter::OfType(ParseClientType(question)), now_ms);
   }
   return answer.has_value() ? "+" + *answer : std::string();
 }

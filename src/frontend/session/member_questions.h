@@ -21,7 +21,7 @@
 #include <string_view>
 
 #include "command/row.h"
-#include "message/message.h"
+#include "message/outbox.h"
 
 namespace kindred {
 
@@ -38,9 +38,6 @@ std::optional<std::string> ScriptsQuestion(const Scripts& scripts, const Command
 void AddAnsweredScripts(const MemberAnswers& answers, Scripts& scripts);
 // Those of the members that have understood the question, without the "+".
 MemberAnswers UnderstoodAnswers(std::string_view question, const MemberAnswers& answers);
-
-// To any question but a report.
-std::string AnswerMember(Server& server, std::string_view question, Peer from, uint64_t now_ms);
 
 // Sends what waits for redirect targets at other nodes. On the loop of `node`.
 void SendRedirected(Server& server, Node& node, uint64_t now_ms);

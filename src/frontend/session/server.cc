@@ -18,7 +18,6 @@
 #include "request/awaited_members.h"
 #include "request/redundancy.h"
 #include "script/eval_commands.h"
-#include "session/member_questions.h"
 
 namespace kindred {
 namespace {
@@ -262,8 +261,7 @@ Server::Server(const SessionFamilies& families, const Config& config, Shared& sh
   CHECK(config_.Set("notify-keyspace-events", kept_events_.value()).ok());
   PublishConfigLocked();
   shared.report = [this](std::string_view question, Peer from, uint64_t now_ms) {
-    return question.starts_with("report ") ? Report(question, now_ms)
-                                           : AnswerMember(*this, question, from, now_ms);
+    return AnswerMember(question, from, now_ms);
   };
   Scripts& scripts = shared.scripts();
   scripts.set_commands(commands_);

@@ -180,6 +180,8 @@ class Server {
   std::vector<Counts::Number> CountKeys(Face face);
 
  private:
+  // Shared::report (session/member_questions.cc).
+  std::string AnswerMember(std::string_view question, Peer from, uint64_t now_ms);
   // `question` is "report PROTOCOL TOPIC COUNT". The answer is one reply in that protocol, or empty
   // if the question is not understood (session/node_report.cc).
   std::string Report(std::string_view question, uint64_t now_ms);

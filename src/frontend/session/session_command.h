@@ -14,7 +14,6 @@
 #include <vector>
 
 #include "command/row.h"
-#include "message/message.h"
 #include "message/outbox.h"
 
 namespace kindred {
