@@ -37,6 +37,7 @@ def test_clusterscan_finds_each_key_once_at_any_node(directory):
 def test_commandlog_keeps_large_requests_and_replies(directory):
     client = Cluster(directory).start()[0].client()
     client("config", "set", "commandlog-large-reply-max-len", 8, "slowlog-log-slower-than", -1)
+    client("slowlog", "reset")  # The commands of the start may have been slow.
     for key in range(10):
         client.pipeline([("set", key, "x" * 2**20), ("get", key), ("strlen", key)])
     assert [client("commandlog", "len", log) for log in ("slow", "large-request", "large-reply")] == [0, 10, 8]

@@ -100,7 +100,7 @@ def test_functions_and_scripts_are_known_everywhere(directory):
         second = client("SCRIPT", "LOAD", "return 'second'")
     cluster[2].start()
     cluster.wait_ready()
-    with cluster[2].client() as client:
+    with Client(cluster[2].cluster_port) as client:  # which fetches no script on demand
         assert client("FCALL", "twice", 0, 4) == 8
         wait_until(lambda: client("SCRIPT", "EXISTS", first, second) == [1, 1],
                    what="the node has heard of the scripts")
