@@ -2,9 +2,7 @@
 
 #include <utility>
 
-#include "base/hash.h"
 #include "command/handler_tools.h"
-#include "fmt/format.h"
 
 namespace kindred {
 namespace {
@@ -29,12 +27,6 @@ std::string_view DecidingCommand(std::string_view input) {
 }
 
 }  // namespace
-
-// The address is no part of it, as a proxy may stand before one of the two ports.
-std::string ReplicaRoles::ChannelOf(const ClientWords& words) const {
-  if (is_off_ || !needs_updates_ || !words.library_name.starts_with("SE.Redis")) return {};
-  return fmt::format("__sentinel__:{:016x}", Hash64(words.name, 0));
-}
 
 void ReplicaRoles::Add(Client* client, std::string channel) {
   std::lock_guard lock(mutex_);

@@ -8,7 +8,7 @@
 // one that says that it is a master. But it refuses to write to a replica, so one that knows only
 // this node must not be told that. A connection comes through Sentinel if both of these hold:
 //
-// - A client of the same library and name is connected to some node's Sentinel port. That one is
+// - The library is connected to some node's Sentinel port from the same host. That connection is
 //   announced to all nodes as a subscriber of a shard channel.
 // - Its handshake reads no tie-breaker key, which the library leaves out with Sentinel. That GET is
 //   pipelined behind INFO, so INFO waits for it or for the end of the handshake.
@@ -52,10 +52,9 @@ class ReplicaRoles {
 
   bool is_off() const { return is_off_; }
   bool needs_updates() const { return needs_updates_; }
-  // The channel that stands for such a client of a Sentinel port; empty if it is of no concern.
-  std::string ChannelOf(const ClientWords& words) const;
 
-  // A client of the standalone port has named its library. It lives until Remove.
+  // A client of the standalone port is that library. `channel` stands for its host. It lives until
+  // Remove.
   void Add(Client* client, std::string channel);
   void Remove(Client* client);
 

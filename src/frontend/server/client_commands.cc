@@ -124,7 +124,7 @@ void SetInfo(Session& session, Args args, ReplyWriter& reply, uint64_t) {
     session.server().clients().ChangeWords(session.client(), [&](ClientWords& words) {
       (is_name ? words.library_name : words.library_version) = args[3];
     });
-    if (is_name) session.JoinRoles();
+    if (is_name && args[3].starts_with("SE.Redis")) session.JoinRoles();
     if (is_name && session.cluster_client() != nullptr) {
       session.cluster_client()->OnLibraryName(args[3]);
     }

@@ -25,6 +25,9 @@ bool MaySeeHotKeys(Session& session) {
 
 void ServerInfo(Session& session, Args args, ReplyWriter& reply, uint64_t now_ms) {
   const bool asks_for_role = args.size() == 2 && SameWord(args[1], "replication");
+  // StackExchange.Redis tells a Sentinel no name, but asks it for this section, which Redis's
+  // lacks.
+  if (asks_for_role && session.face() == Face::kSentinel) session.JoinRoles();
   const ShownRole role = session.server().replica_roles().ShownTo(&session.client(), asks_for_role);
   std::string info =
       session.server().Info(session.face(), args.subspan(1), MaySeeHotKeys(session), now_ms, role);

@@ -208,7 +208,7 @@ class Session final : private Pipeline::Owner {
   // CLIENT CACHING: what it says holds for the next command, or transaction.
   void HeedCaching() { cached_commands_ = 2; }
   bool heeds_caching() const { return cached_commands_ > 0; }
-  // The client has named its library, which may be shown replicas (clients/replica_roles.h).
+  // The client is StackExchange.Redis, which may be shown replicas (clients/replica_roles.h).
   void JoinRoles();
   // MONITOR: from now on it is told of all clients' commands.
   void Monitor();
@@ -460,7 +460,7 @@ class Session final : private Pipeline::Owner {
   TrackingOptions tracking_;
   int cached_commands_ = 0;  // For which CLIENT CACHING holds, with itself.
 
-  std::string roles_channel_;  // ReplicaRoles::ChannelOf
+  std::string roles_channel_;  // Stands for the client's host; empty before JoinRoles.
   bool is_in_handshake_ = false;
   bool awaits_handshake_ = false;
 

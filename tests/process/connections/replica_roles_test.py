@@ -1,6 +1,7 @@
 """Which clients are shown replicas: the conversations of StackExchange.Redis and Lettuce."""
 
 import contextlib
+import socket
 import subprocess
 
 from kindred import Client, Cluster, Server, free_port, info, run, wait_until
@@ -11,16 +12,25 @@ def fields(text):
     return dict(line.split(":", 1) for line in text.decode().split("\r\n") if ":" in line)
 
 
-def stack_exchange(port, name="web-1", is_direct=False):
+def stack_exchange(port, is_direct=False):
     """A connection after the library's handshake, with the `role` that it has heard in it."""
     client = Client(port)
     replies = client.pipeline([
-        ("CLIENT", "SETNAME", name), ("CLIENT", "SETINFO", "lib-name", "SE.Redis"), ("CLIENT", "ID"),
+        ("CLIENT", "SETNAME", "web-1"), ("CLIENT", "SETINFO", "lib-name", "SE.Redis"), ("CLIENT", "ID"),
         ("CONFIG", "GET", "databases"), ("SENTINEL", "MASTERS"),
         ("INFO", "replication"), ("INFO", "server"), ("CLUSTER", "NODES"),
         *[("GET", "__Booksleeve_TieBreak")] * is_direct, ("ECHO", "tracer")])
     client.role = fields(replies[5])["role"]
     return client
+
+
+def stack_exchange_at_sentinel(server, source="127.0.0.1"):
+    """A connection after the handshake with a Sentinel, in which the library sends no CLIENT command."""
+    connection = socket.create_connection(("127.0.0.1", sentinel_port(server)), 30, (source, 0))
+    connection.sendall(b"SENTINEL MASTERS\r\nINFO replication\r\nINFO server\r\nPING\r\n")
+    with connection.makefile("rb") as lines:
+        assert b"+PONG\r\n" in lines
+    return connection
 
 
 def masters_among(servers, **settings):
@@ -36,25 +46,25 @@ def cluster_nodes(server, library):
 def test_stack_exchange_sees_one_master_through_sentinel_and_others_see_no_replica(directory):
     cluster = sentinel_cluster(directory)
     master = agreed_master(cluster)
-    with stack_exchange(sentinel_port(master)):
+    with stack_exchange_at_sentinel(master):
         wait_until(lambda: masters_among(cluster) == [master], 20)
         assert masters_among(cluster, is_direct=True) == list(cluster)
-        assert masters_among(cluster, name="web-2") == list(cluster)
         assert [info(server, "replication")["role"] for server in cluster] == ["master"] * 3
 
         # A handshake that never ends is answered, and a replica takes writes.
         replica = next(server for server in cluster if server is not master).client()
-        replica("client", "setname", "web-1")
         replica("client", "setinfo", "lib-name", "SE.Redis")
         assert fields(replica("info", "replication"))["master_port"] == str(master.port)
         assert replica("incr", "visits") == 1
     wait_until(lambda: masters_among(cluster) == list(cluster), 20)
+    with stack_exchange_at_sentinel(master, source="127.0.0.2"):
+        assert masters_among(cluster) == list(cluster)
 
 
 def test_a_failover_makes_stack_exchange_read_the_roles_again(directory):
     cluster = sentinel_cluster(directory)
     first, second, third = sorted(cluster, key=lambda server: info(server, "kindred")["node_id"])
-    with stack_exchange(sentinel_port(third)):
+    with stack_exchange_at_sentinel(third):
         wait_until(lambda: masters_among(cluster) == [first], 20)
         idle, subscriber = stack_exchange(second.port), second.client()
         subscriber("subscribe", "__Booksleeve_MasterChanged")
@@ -104,7 +114,7 @@ def test_the_roles_can_be_turned_off(directory):
     server = Server(f"{directory}/node", free_port(), "--replica-roles", "none")
     server.start("--sentinel-port", str(sentinel_port(server))).wait_ready()
     assert len(cluster_nodes(server, "Lettuce")) == 1
-    with stack_exchange(sentinel_port(server)):
+    with stack_exchange_at_sentinel(server):
         assert server.client()("pubsub", "shardchannels") == []
 
 
