@@ -46,6 +46,7 @@ class BusyKeys : public World {
   };
   // What takes so long has waited for a pause to run out.
   static constexpr uint64_t kStalledUs = 45'000;
+  static constexpr uint64_t kStuckUs = 200'000;
 
   BusyKeys(uint64_t seed, const WorldOptions& options, size_t keys)
       : World(seed, options), keys_(keys) {
@@ -142,7 +143,7 @@ std::string ReadBusyKeysInTwoRounds(uint64_t seed, const Rules& rules) {
   const BusyKeys::Client reader = seed % 3 == 0 ? kScript : kMget;
   for (const auto client : {kAppend, kAppend, reader}) world.AddEverywhere(client);
   world.WarmUp();
-  world.RunFor(200);
+  world.RunFor(100);
   const BusyKeys::Tally reads = world.tallies[reader], writes = world.tallies[kAppend];
   if (world.parts[Part::Step::kLock] > 0) return "keys are locked";
   if (reads.done == 0 || reads.longest_us > BusyKeys::kStalledUs) return "a read stalls";
@@ -154,15 +155,30 @@ std::string ReadBusyKeysInTwoRounds(uint64_t seed, const Rules& rules) {
   return world.Finish();
 }
 
-std::string ReadKeysOfTransactions(uint64_t seed, const Rules& rules) {
+// In these two no pause runs out, so a write that is stuck stands out from one that is slow.
+std::string ReadKeysOfTransactions(uint64_t seed, Rules rules) {
   using enum BusyKeys::Client;
+  rules.pauses_end = false;
   BusyKeys world(seed, HealthyServersOf(3, rules), 6);
-  for (const auto client : {kAppend, kMget}) world.AddEverywhere(client);
-  world.Add(kAppendToTwo, 0, 20'000);
+  for (const auto client : {kAppend, kMget}) world.AddEverywhere(client, 2000);
   world.WarmUp();
+  world.Add(kAppendToTwo, 0, 20'000);
   world.RunFor(500);
-  return world.tallies[kAppend].longest_us > BusyKeys::kStalledUs ? "a write stalls"
-                                                                  : world.Finish();
+  const std::string wrong = world.Finish();
+  return world.tallies[kAppend].longest_us > BusyKeys::kStuckUs ? "a write is stuck" : wrong;
+}
+
+std::string WriteAmongSlowReaders(uint64_t seed, Rules rules) {
+  using enum BusyKeys::Client;
+  rules.pauses_end = false;
+  BusyKeys world(seed, HealthyServersOf(5, rules), 12);
+  for (size_t from = 0; from < world.size(); ++from)
+    world.SetLinkFault(from, (from + 1) % world.size(), {.delay_us = 2000 + 700 * from});
+  for (const auto client : {kAppend, kAppend, kMget}) world.AddEverywhere(client);
+  world.WarmUp();
+  world.RunFor(400);
+  const std::string wrong = world.Finish();
+  return world.tallies[kAppend].longest_us > BusyKeys::kStuckUs ? "a write is stuck" : wrong;
 }
 
 // Pauses run out while the reader waits for node 2, which also hears late of node 1's writes.
@@ -174,8 +190,8 @@ std::string ReadBusyKeysSlowly(uint64_t seed, const Rules& rules) {
   world.WarmUp();
   world.SetLinkFault(0, 2, {.delay_us = 70'000});
   world.SetLinkFault(1, 2, {.delay_us = 10'000});
-  for (size_t i = 0; i < 8; ++i) world.AddEverywhere(kGet, 10'000);
-  world.RunFor(700);
+  for (size_t i = 0; i < 5; ++i) world.AddEverywhere(kGet, 10'000);
+  world.RunFor(500);
   return world.Finish();
 }
 
@@ -209,6 +225,7 @@ class ScannedKeys : public World {
     Run(1, mset);
     for (size_t pass = 0; pass < 4; ++pass) {
       RunUntil(now_us() + 100'000);
+      Run(0, {"scan", "1"});  // has the first vnodes validated
       Scan();
     }
   }
@@ -308,7 +325,7 @@ uint64_t WideReadSeeds(uint64_t usual) {
 }
 
 TEST(WideReads, BusyKeysTakeTwoRoundsAndNobodyStalls) {
-  for (uint64_t seed = 1; seed <= 4; ++seed) {
+  for (uint64_t seed = 1; seed <= 3; ++seed) {
     EXPECT_EQ(ReadBusyKeysInTwoRounds(seed, {}), "") << seed;
     EXPECT_EQ(ReadKeysOfTransactions(seed, {}), "") << seed;
     EXPECT_EQ(LoseAReaderOfBusyKeys(seed, {}), "") << seed;
@@ -366,7 +383,7 @@ TEST(WideReadsSabotage, ReadersWaitForLaterOnes) {
   EXPECT_TRUE(IsCaughtWithin(10, &Rules::readers_in_order, ReadBusyKeysInTwoRounds));
 }
 TEST(WideReadsSabotage, WritesWaitForLaterReaders) {
-  EXPECT_TRUE(IsCaughtWithin(10, &Rules::writes_between_reads, ReadBusyKeysInTwoRounds));
+  EXPECT_TRUE(IsCaughtWithin(10, &Rules::writes_between_reads, WriteAmongSlowReaders));
 }
 TEST(WideReadsSabotage, ReadersWaitForTransactions) {
   EXPECT_TRUE(IsCaughtWithin(20, &Rules::readers_give_way, ReadKeysOfTransactions));

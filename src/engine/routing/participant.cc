@@ -21,6 +21,14 @@ namespace {
 // Of the records in one answer. The shares beyond it are asked for again, by themselves.
 constexpr size_t kVotedBytesMax = size_t{2} << 20;
 
+// A reader validates what it has paused, so any decided record will do, even without a lease.
+const CachedRecord* FindSettled(Stripe& stripe, std::string_view record_key) {
+  const CachedRecord* const entry = stripe.Borrow(record_key);
+  if (entry == nullptr || !entry->settled || !stripe.UndecidedOf(*entry).empty()) return nullptr;
+  const auto& versions = entry->record.versions;
+  return versions.size() == 1 && versions.front().guarded ? entry : nullptr;
+}
+
 }  // namespace
 
 void Participant::Run(const Job& job, uint64_t request, const Turn& turn) {
@@ -91,8 +99,10 @@ bool Participant::TryRead(Ballot& ballot, const Located& share, const Turn& turn
   CHECK(Part::OnlyReads(ballot.part->step));
   Vote vote{Vote::What::kYes};
   for (const Share::Key& each : ballot.part->shares[share.index].keys) {
-    const CachedRecord* const entry =
-        deps_.own_copy.FindLeased(deps_.stripes[share.stripe], each.key, share.vnode, turn);
+    Stripe& stripe = deps_.stripes[share.stripe];
+    const CachedRecord* entry = deps_.own_copy.FindLeased(stripe, each.key, share.vnode, turn);
+    if (entry == nullptr && ballot.part->step == Part::Step::kPause)
+      entry = FindSettled(stripe, each.key);
     if (entry == nullptr) return false;
     vote.records.push_back(WithDetail(entry->record, each.detail));
     ballot.after = std::max(ballot.after, entry->sequence);
