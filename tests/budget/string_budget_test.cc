@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "message/message_codec.h"
 #include "tests/sim/operator.h"
 
 namespace kindred {
@@ -50,6 +51,11 @@ class LongString {
   explicit LongString(size_t nodes) : op_(1, Operator::Servers(nodes)) {
     EXPECT_EQ(op_.Ask(0, {"set", "k", std::string(kValueBytes, '\0')}), "+OK\r\n");
     op_.Wait(1);
+    // The simulated links pass messages without encoding them.
+    op_.world().on_message = [](const Message& message) {
+      std::string bytes;
+      EncodeMessage(message, &bytes);
+    };
   }
 
   Operator& op() { return op_; }
@@ -110,7 +116,7 @@ TEST(StringBudget, ANodeThatDiesAndReturnsCostsAFewCopiesOnce) {
     EXPECT_LE(string.CopiesFor(uses), kCopiesMax);
     string.op().world().StartNode(node);
     string.op().Wait(0.1);
-    EXPECT_LE(string.CopiesFor(uses), 3 * kCopiesMax);
+    EXPECT_LE(string.CopiesFor(uses), 2 * kCopiesMax);
     string.op().Wait(5);
     EXPECT_LE(string.CopiesFor(uses), kCopiesMax);
   }

@@ -127,7 +127,7 @@ foreach(options IN ITEMS
     "collections long-commands healing" "collections long-commands swarm"
     "collections documents swarm" "collections documents long-commands healing"
     "sites" "sites swarm" "sites leases readers" "sites collections" "sites groups slots"
-    "headers collections documents healing" "headers moves settling clocks"
+    "headers collections documents healing" "headers moves settling clocks" "long-strings groups slots swarm"
     "moves cancels marks settling" "users" "users duels" "users moves lost-disks" "healing known-misses" "healing known-misses moves groups slots")
   string(REPLACE " " "_" name "sim_${options}")
   string(REPLACE " " ";--" flags "--${options}")

@@ -79,6 +79,11 @@ bool SparesLongStrings(const Job& job, const ClusterView& view) {
          job.SiteToRead(view) == nullptr && level.Of(replicas.n()) == replicas.Majority();
 }
 
+bool HasEditedString(const Record& record) {
+  return std::ranges::any_of(record.versions,
+                             [](const Version& each) { return each.payload.edited() != nullptr; });
+}
+
 // Another replica that has told the merged record; kSelf if there is none.
 Peer OtherWithMerged(const ReadTally& tally, const ReplicaSet& replicas) {
   const std::vector<Peer> behind = tally.Agree() ? std::vector<Peer>() : tally.Behind();
@@ -99,6 +104,15 @@ struct KeyReader::Reading {
   uint32_t vnode() const { return job.commands->vnode; }
   uint8_t db() const { return DbOf(key()); }
 
+  // A string that is being edited differs whenever it is read, and a copy of it comes too late. The
+  // primary compares the replicas between two writes.
+  void PrepareMending(const Record& own, const Settings& settings, const ClusterView& view) {
+    has_long_string = StringBytesOf(own) > settings.fetched_string_bytes_max;
+    if (HasEditedString(own) && !read->is_local() && read->tally().IsQuorum() &&
+        !view.HasToFill(vnode()))
+      read->set_spares_long_strings();
+  }
+
   const uint64_t id;
   Job job;
   const For what_for;
@@ -113,6 +127,7 @@ struct KeyReader::Reading {
   // kMending.
   OnMended on_mended;
   bool is_filled = false;
+  bool has_long_string = false;  // in the own copy
 };
 
 KeyReader::KeyReader(const ReadParts& parts) : parts_(parts), readings_(parts.ids) {}
@@ -200,6 +215,7 @@ void KeyReader::Begin(Reading& reading, const Turn& turn) {
     reading.read.emplace(parts_, reading.key(), commands.vnode, replicas, need, leased);
     if (site != nullptr) reading.read->set_local();
     if (level.IsLocal()) reading.read->set_own_only();
+    if (mends) reading.PrepareMending(entry->record, parts_.settings, *turn.view);
     if (covered || !parts_.own_copy.LeavesToOthers(entry->sequence, replicas, need, turn)) {
       reading.read->AddOwn(stripe, *entry, turn);
     }
@@ -372,8 +388,12 @@ void KeyReader::AskPrimary(Reading& reading, const Turn& turn, bool delegates, P
     if (result.outcome == Outcome::kNotHere) return Begin(readings_.At(id), then);
     End(readings_.At(id), std::move(result), then);
   };
+  std::shared_ptr<const Commands> commands = reading.job.commands;
+  // Mending has no use for the reply.
+  if (reading.has_long_string && turn.view->peer_version() >= kOutlinesVersion)
+    commands = CommandOnRecord(turn.topology(), RecordRow(), reading.key(), kOutlineWord);
   parts_.router.Send(
-      reading.job.Part(reading.job.commands, on_confirmed),
+      reading.job.Part(std::move(commands), on_confirmed),
       {.writes = false, .confirm = true, .delegates = delegates, .site_replica = site_replica},
       turn);
 }
