@@ -19,6 +19,18 @@ namespace {
 
 constexpr char kCallsItsArguments[] = "return redis.call(unpack(ARGV))";
 
+// SWAPDB is a command of the server, which simulated nodes lack.
+const CommandTable& CommandsWithSwap() {
+  static constexpr CommandRow kSwap[] = {
+      {.name = "swapdb", .arity = 3, .kind = RowKind::kKeyspace}};
+  static const CommandTable kTable([] {
+    auto families = DataCommandFamilies();
+    families.emplace_back(kSwap);
+    return families;
+  }());
+  return kTable;
+}
+
 class MomentStory {
  public:
   using Multi = std::vector<StoreCommand>;
@@ -26,6 +38,10 @@ class MomentStory {
 
   MomentStory(uint64_t seed, WorldOptions options) : op(seed, Varied(seed, options)) {
     op.Wait(0.3);
+    for (size_t node = 0; node < world.size(); ++node) {
+      if (world.node(node).up())
+        world.node(node).shared().scripts().set_commands(CommandsWithSwap());
+    }
   }
 
   // So that nodes hear of a thing at different times.
@@ -148,7 +164,6 @@ class MomentStory {
   }
 
   void Submit(size_t node, const Multi& multi, const TestNode::Done& done) {
-    static constexpr CommandRow kSwap{.name = "swapdb", .arity = 3, .kind = RowKind::kKeyspace};
     Request request{.args = {},
                     .consistency = &consistency,
                     .deadline_ms = world.NowMs(node) + Settings().request_timeout_ms,
@@ -158,7 +173,7 @@ class MomentStory {
     std::vector<std::vector<std::string_view>> views;
     views.reserve(multi.size());
     for (const auto& [db, words] : multi) {
-      request.row = words[0] == "swapdb" ? &kSwap : NodeCommands().Find(words[0]);
+      request.row = (words[0] == "swapdb" ? CommandsWithSwap() : NodeCommands()).Find(words[0]);
       request.args = views.emplace_back(words.begin(), words.end());
       request.db = db;
       request.commands.push_back({request.row, request.args, db, protocol});
@@ -231,11 +246,41 @@ std::string ScriptsFlushWhileOneIsDown(uint64_t seed, const Rules& rules) {
   return story.RunFor(1);
 }
 
-// Node 0 has the global lock, and has read its own part of the only listing.
+StoreCommand ScriptedFlush() { return {0, {"eval", kCallsItsArguments, "0", "flushdb"}}; }
+
+// Only the key of the last one is left.
+std::string ScriptsFlushAtOnce(uint64_t seed, const Rules& rules) {
+  MomentStory story(seed, Operator::Servers(3, rules));
+  for (const size_t from : {0, 1, 2}) {
+    for (const size_t to : story.op.AllBut({from}))
+      story.world.SetLinkFault(from, to, {.delay_us = 20'000});
+  }
+  std::vector<std::string> mget = {"mget"};
+  for (const size_t node : {0, 1, 2})
+    story.Send(node,
+               {ScriptedFlush(), {0, {"incr", mget.emplace_back(story.KeyWithPrimary(node))}}});
+  story.op.Wait(2);
+  story.Send(0, {{0, mget}});
+  return story.RunFor(0);
+}
+
+std::string ScriptFlushesBetweenShares(uint64_t seed, const Rules& rules) {
+  MomentStory story(seed, Operator::Servers(3, rules));
+  const std::string early = story.KeyWithPrimary(1), late = story.KeyWithPrimary(2);
+  story.world.SetLinkFault(1, 2, {.delay_us = 120'000});
+  story.Send(1, {{0, {"mset", early, "1", late, "1"}}});
+  story.op.Wait(0.04);
+  story.Send(0, {ScriptedFlush()});
+  story.op.Wait(1);
+  story.Send(0, {{0, {"mget", early, late}}});
+  return story.RunFor(0);
+}
+
+// Node 0 has the global lock, and a peer has read a page of its listing.
 bool BeginScriptedFlush(MomentStory& story) {
   story.Send(0, {{0, {"set", "a", "1"}}});
   story.op.Wait(0.05);
-  story.Send(0, {{0, {"eval", kCallsItsArguments, "0", "flushdb"}}});
+  story.Send(0, {ScriptedFlush()});
   return story.RunUntilSent<ScanTell>([](const ScanTell&) { return true; });
 }
 
@@ -261,7 +306,7 @@ std::string ScriptFlushesBehindADeleteInDoubt(uint64_t seed, const Rules& rules)
   if (!story.RunUntilSent<Guarded>([](const Guarded& write) { return !write.decision.empty(); }))
     return "nothing is prepared";
   story.world.CrashNode(2);
-  const size_t flush = story.Send(0, {{0, {"eval", kCallsItsArguments, "0", "flushdb"}}});
+  const size_t flush = story.Send(0, {ScriptedFlush()});
   story.op.Wait(3);
   if (story.calls[flush].reply.empty()) return "the flush has failed";
   return story.op.Ask(0, {"exists", one, other}) == ":0\r\n" ? "" : "a key is left";
@@ -496,6 +541,8 @@ TEST(OneMoment, AMovedKeyOutlivesAFlushOfItsSource) { ExpectOneMoment(FlushOfThe
 TEST(OneMoment, Swaps) { ExpectOneMoment(SwapsAndFlushes); }
 TEST(OneMoment, FlushesAndSwapsInScripts) { ExpectOneMoment(ScriptsFlushAndSwap); }
 TEST(OneMoment, ScriptsFlushWhileANodeIsDown) { ExpectOneMoment(ScriptsFlushWhileOneIsDown); }
+TEST(OneMoment, ScriptsThatFlushTakeTurns) { ExpectOneMoment(ScriptsFlushAtOnce); }
+TEST(OneMoment, AScriptFlushesBetweenTwoShares) { ExpectOneMoment(ScriptFlushesBetweenShares); }
 TEST(OneMoment, AScriptFlushesKeysInDoubt) { ExpectOneMoment(ScriptFlushesBehindADeleteInDoubt); }
 TEST(OneMoment, AScriptWhoseLockHasLapsedListsAgain) { ExpectOneMoment(ScriptStallsWithTheLock); }
 TEST(OneMoment, CommandsOnSeveralKeysWhileANodeJoins) { ExpectOneMoment(NodeJoins); }
@@ -560,9 +607,9 @@ TEST(OneMomentSabotage, OfSwaps) {
 }
 
 TEST(OneMomentSabotage, OfScripts) {
-  EXPECT_TRUE(IsCaughtWithin(30, &Rules::lock_to_flush, ScriptsFlushAndSwap));
-  EXPECT_TRUE(IsCaughtWithin(30, &Rules::drain_for_lock, ScriptsFlushAndSwap));
-  EXPECT_TRUE(IsCaughtWithin(30, &Rules::lock_in_order, ScriptsFlushAndSwap));
+  EXPECT_TRUE(IsCaughtWithin(30, &Rules::lock_to_flush, ScriptFlushesBetweenShares));
+  EXPECT_TRUE(IsCaughtWithin(30, &Rules::drain_for_lock, ScriptFlushesBetweenShares));
+  EXPECT_TRUE(IsCaughtWithin(30, &Rules::lock_in_order, ScriptsFlushAtOnce));
   EXPECT_TRUE(IsCaughtWithin(30, &Rules::list_anew, ScriptsFlushAndSwap));
   EXPECT_TRUE(IsCaughtWithin(20, &Rules::list_doubtful, ScriptFlushesBehindADeleteInDoubt));
   EXPECT_TRUE(IsCaughtWithin(20, &Rules::check_lock, ScriptStallsWithTheLock));
