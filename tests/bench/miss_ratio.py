@@ -15,8 +15,8 @@ from servers import PEER, kindred
 RATIO_MAX = 1.05
 DATA_PER_CACHE = 6
 KEY_OVERHEAD_BYTES = 83  # with its name
-BATCH = 200
-BATCHES_PER_ADJUSTMENT = 25
+BATCH = 1000
+BATCHES_PER_ADJUSTMENT = 2
 
 
 def request(client: kindred.Client, keys: list[int], value: list[str]) -> int:
