@@ -12,11 +12,11 @@ using namespace std::chrono_literals;
 
 class SyncSpacingTest : public testing::Test {
  protected:
-  using Load = std::function<size_t(double seconds)>;  // the writes between two syncs
+  using Load = std::function<size_t(double gap_s)>;  // the writes between two syncs
 
   Load OpenLoop(double rate) {
-    return [this, rate](double seconds) {
-      return std::poisson_distribution<size_t>(rate * seconds)(random_);
+    return [this, rate](double gap_s) {
+      return std::poisson_distribution<size_t>(rate * gap_s)(random_);
     };
   }
   static Load ClosedLoop(size_t clients) {
