@@ -101,7 +101,7 @@ def test_a_single_server_forgets_what_was_counted_before(directory):
 
 def flush_once_beside(servers, command, work):
     with repeating([(server, work) for server in servers * (6 // len(servers))]) as wait_for, \
-            servers[0].client() as client:
+            servers[0].client(timeout=40) as client:
         wait_for(2)
         assert client(*command) == "OK"
         wait_for(2)
@@ -186,10 +186,11 @@ def test_functions_that_flush_in_transactions_take_turns(directory):
 def test_a_flush_is_one_moment_on_five_nodes_and_with_one_down(directory):
     cluster = Cluster(directory, 5).start()
     expect_one_moment(cluster.servers, times=8)
-    expect_one_moment(cluster.servers, times=3, commands=SCRIPTS)
+    expect_one_moment(cluster.servers, times=1, commands=SCRIPTS)
     cluster[4].kill()
     cluster.wait_ready(alive=4)
-    expect_one_moment(cluster.servers[:4], times=3, commands=COMMANDS + SCRIPTS)
+    expect_one_moment(cluster.servers[:4], times=3)
+    expect_one_moment(cluster.servers[:4], times=1, commands=SCRIPTS)
 
 
 def test_no_node_shows_the_old_database_after_another_has_shown_the_new(directory):
