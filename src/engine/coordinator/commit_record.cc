@@ -44,7 +44,7 @@ std::set<Peer> ReplicasOfAll(CommitRecord::Keys keys, const ClusterView& view) {
 
 // As a replica, this node need not wait for the key's primary to pass the verdict on. So INFO and R
 // LOCAL show a client its own writes.
-void ShowOwnCopy(Stripe& stripe, const std::string& key, const std::string& decision,
+void ShowOwnCopy(Stripe& stripe, std::string_view key, const std::string& decision,
                  uint64_t own_actor) {
   const UndecidedGroup only = stripe.undecided().OnlyOf(key);
   if (only == nullptr || only->decision != decision) return;
@@ -141,10 +141,17 @@ void CommitRecord::Close(Keys keys, bool is_committed, const Turn& turn) {
   }
   parts_.concluder.OnVerdict(verdict, turn);
   if (!is_committed || keys.size() > kShownAtOnceKeysMax) return;
-  const auto show = [&](Stripe& stripe, const std::string& key) {
+  std::vector<std::string_view> copies;
+  copies.reserve(keys.size());
+  for (const std::string& key : keys) {
+    const uint32_t vnode = view.VnodeOfRecordKey(key);
+    if (view.ReplicasOf(vnode).Has(kSelf) && view.PrimaryOf(vnode) != kSelf)
+      copies.emplace_back(key);
+  }
+  const auto show = [&](Stripe& stripe, std::string_view key) {
     ShowOwnCopy(stripe, key, verdict.decision, parts_.clock.actor());
   };
-  SharePass(parts_.stripes).VisitEach(keys, view, std::identity(), show);
+  SharePass(parts_.stripes).VisitEach(copies, view, std::identity(), show);
 }
 
 }  // namespace kindred

@@ -98,6 +98,12 @@ void GroupBatch::Delete(const Guarded& group, PlacesInParts* places) {
 bool GroupBatch::LeavePart(const Guarded& group, PlacesInParts* places) {
   const auto found = places->find({NameOf(group).actor, NameOf(group).time});
   if (found == places->end()) return false;
+  if (ended_.empty() && groups_ > 0) {  // in a pass, the record's other shares are likely to follow
+    const size_t shares = found->second.record->shares();
+    batch_.Reserve(shares + 1);
+    ended_.reserve(shares);
+    reports_.reserve(2 * shares);
+  }
   ended_.push_back(std::move(found->second));
   places->erase(found);
   return true;
