@@ -28,6 +28,13 @@ constexpr Limits kReloadLimits = {kScriptMemoryBytesMax, 2'000'000'000};
 constexpr uint64_t kGuessFuelMax = 10'000'000;
 constexpr int kCollectEvery = 50;  // uses
 
+// A run that has listed keys also finds their records, for which it would else need a second one.
+Limits LoopLimitsOf(const ScriptContext& context) {
+  Limits limits = kLoopLimits;
+  if (context.queries != nullptr && context.queries->ListedKeys() > 0) limits.us_max *= 2;
+  return limits;
+}
+
 Limits UntilKilled(const std::atomic<bool>* kill) {
   return {.bytes_max = kScriptMemoryBytesMax, .kill = kill};
 }
@@ -285,7 +292,7 @@ void Interpreter::Call(const Script& script, ReplyWriter& reply) {
   const bool is_function = !script.library.empty();
   const std::atomic<bool>* kill = run_->context().stop;
   sandbox_->SeedRandom(run_->random().Next());
-  sandbox_->meter().Start(lua, kill == nullptr ? kLoopLimits : UntilKilled(kill));
+  sandbox_->meter().Start(lua, kill == nullptr ? LoopLimitsOf(run_->context()) : UntilKilled(kill));
   sandbox_->meter().NoteBlock(compiled.largest_block);
   lua_pushcfunction(lua, LocateError);
   const int handler = lua_gettop(lua);

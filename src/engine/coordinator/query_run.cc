@@ -73,8 +73,10 @@ void QueryRun::BeginRange() {
   const KeyListing& listing = queries_->listings[range_.filter];
   // An earlier query of the same run may have covered it.
   const bool is_known = listing.KnownUntil(range_.from) > range_.from;
-  range_.examine =
-      is_known ? 0 : std::max({range_.examine, kListingStepMin, 3 * listing.examined()});
+  // A script that begins at a cursor mostly reads one page, and leaves the next to its next call.
+  const bool is_one_page = listing.examined() == 0 && range_.from != 0 && range_.examine > 1;
+  const uint64_t step_min = is_one_page ? 0 : kListingStepMin;
+  range_.examine = is_known ? 0 : std::max({range_.examine, step_min, 3 * listing.examined()});
 }
 
 void QueryRun::ReadPage(const Turn& turn) {

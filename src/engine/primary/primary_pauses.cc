@@ -2,8 +2,9 @@
 // (docs/internals/transactions.md, "Reads of busy keys"). A pause promises nothing. It only makes
 // the reader's validation likely to succeed, so it may end at any time.
 //
-// A write waits for the readers up to the latest ticket that it meets, and later readers wait for
-// the write. So writes do not starve, and a reader waits only for earlier ones, at any primary.
+// Readers pass a paused write until the first of them has finished. The write then waits for those
+// up to the latest ticket that is there, and later readers wait for the write. So readers and
+// writes take turns in groups, and a reader waits only for earlier ones, at any primary.
 #include <algorithm>
 #include <utility>
 
@@ -15,10 +16,17 @@ namespace kindred {
 
 namespace {
 
-// No pause lasts longer, and no write waits longer for readers.
+// No pause lasts longer, and no write waits longer for readers. An overloaded node adds to that.
 constexpr uint64_t kReadPauseMs = 50;
+constexpr uint64_t kReadPauseMsMax = 300;
+constexpr uint64_t kAnyReader = UINT64_MAX;
 // Of one stripe, as each write searches them. Further readers take locks.
 constexpr size_t kPausedKeysMax = 512;
+
+uint64_t EndOfPause(const PrimaryParts& parts, const Turn& turn) {
+  return turn.now_ms +
+         std::min(kReadPauseMs + parts.timeout_extension.MoreMs(turn.now_ms), kReadPauseMsMax);
+}
 
 bool HasAnyOf(const Share& share, std::span<CachedRecord* const> entries) {
   return std::ranges::any_of(entries, [&share](const CachedRecord* entry) {
@@ -40,7 +48,7 @@ Primary::Paused Primary::Pause(ReadPause pause, const Turn& turn) {
   const Paused paused = keys > kPausedKeysMax ? Paused::kRefused : StateOf(pause);
   if (paused == Paused::kRefused) return paused;
   if (paused == Paused::kNow) pause.request = 0;
-  pause.until_ms = turn.now_ms + kReadPauseMs;
+  pause.until_ms = EndOfPause(parts_, turn);
   pauses_.push_back(std::move(pause));
   return paused;
 }
@@ -90,13 +98,9 @@ bool Primary::AwaitsReaders(Work& work, const Turn& turn) {
   if (pauses_.empty() || !first.concludes.empty() || !first.job.commands->decision.empty() ||
       first.job.commands->ReadRecords() || !BatchMayWrite(work.batch))
     return false;
-  if (first.last_reader == 0) {
-    for (const ReadPause& each : pauses_) {
-      if (HasAnyOf(*each.share, work.base.entries()))
-        first.last_reader = std::max(first.last_reader, each.ticket);
-    }
-    if (Sabotaged(parts_.settings.rules.writes_between_reads)) first.last_reader = UINT64_MAX;
-    first.paused_until_ms = turn.now_ms + kReadPauseMs;
+  if (first.last_reader == 0 && IsPaused(work.base.entries())) {
+    first.last_reader = kAnyReader;
+    first.paused_until_ms = EndOfPause(parts_, turn);
   }
   if (IsOver(first.paused_until_ms, turn) || !IsPaused(work.base.entries(), first.last_reader))
     return false;
@@ -114,6 +118,21 @@ void Primary::MakeWayFor(const Operation& operation) {
 
 // The writes return to the front of their queues, so that those behind them join their batch.
 void Primary::EndPauses(const Turn& turn) {
+  std::erase_if(paused_works_, [this](uint64_t number) { return !works_.contains(number); });
+  for (const uint64_t number : paused_works_) {
+    const Work& work = *works_.at(number);
+    uint64_t& last_reader = work.batch.front()->last_reader;
+    if (last_reader != kAnyReader || Sabotaged(parts_.settings.rules.writes_between_reads))
+      continue;
+    uint64_t latest = 0;
+    bool has_one_ended = false;
+    for (const ReadPause& each : pauses_) {
+      if (!HasAnyOf(*each.share, work.base.entries())) continue;
+      latest = std::max(latest, each.ticket);
+      has_one_ended = has_one_ended || IsOver(each.until_ms, turn);
+    }
+    if (has_one_ended) last_reader = latest;
+  }
   std::erase_if(pauses_, [&](const ReadPause& each) {
     if (!IsOver(each.until_ms, turn)) return false;
     if (each.request != 0)
@@ -121,9 +140,7 @@ void Primary::EndPauses(const Turn& turn) {
     return true;
   });
   std::erase_if(paused_works_, [&](uint64_t number) {
-    const auto found = works_.find(number);
-    if (found == works_.end()) return true;
-    Work& work = *found->second;
+    Work& work = *works_.at(number);
     const Operation& first = *work.batch.front();
     if (!IsOver(first.paused_until_ms, turn) && IsPaused(work.base.entries(), first.last_reader))
       return false;
