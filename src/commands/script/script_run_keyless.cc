@@ -30,6 +30,11 @@ Change ChangeThatCopies(const ValueView* value) {
   return Change::Put({value->kind, value->expires_ms, std::string(value->payload)});
 }
 
+// The run will not count, and what it listed now would have to be listed again under the lock.
+bool IsVoidBeforeLock(const ScriptContext& run) {
+  return run.queries->lacks_lock && !run.queries->wants_lock && !run.wants.empty();
+}
+
 // A run that only guesses asks for no lock: it may be in a branch that the real one never takes.
 void NeedAllKeys(ScriptContext& run, uint8_t db) {
   run.queries->rewritten_dbs.insert(db);
@@ -149,6 +154,7 @@ void ScriptRun::AskSession(const CommandRow& row, Args args, ReplyWriter& reply)
 // FLUSHDB and SWAPDB write each key, unlike outside a script: so they take effect together with the
 // script's other writes, or not at all.
 void ScriptRun::Flush(uint8_t db) {
+  if (IsVoidBeforeLock(context())) return;
   NeedAllKeys(context(), db);
   for (std::string_view name : keyspace().Keys(db, "*")) {
     Replace(DraftOf(name, db), Change::Delete());
@@ -156,7 +162,7 @@ void ScriptRun::Flush(uint8_t db) {
 }
 
 void ScriptRun::Swap(uint8_t one, uint8_t other) {
-  if (one == other) return;
+  if (one == other || IsVoidBeforeLock(context())) return;
   for (const uint8_t db : {one, other}) NeedAllKeys(context(), db);
   ScriptKeyspace::Names names = keyspace().Keys(one, "*");
   for (std::string_view name : keyspace().Keys(other, "*")) names.push_back(name);
