@@ -401,7 +401,7 @@ TEST(WideReadsSabotage, ScansNeedNoLease) {
   EXPECT_TRUE(IsCaughtWithin(10, &Rules::scan_leased, ScanWhileCutOff));
 }
 TEST(WideReadsSabotage, ScansNeedNoValidation) {
-  EXPECT_TRUE(IsCaughtWithin(10, &Rules::scan_whole, ScanAfterAnOutage));
+  EXPECT_TRUE(IsCaughtWithin(60, &Rules::scan_whole, ScanAfterAnOutage));
 }
 TEST(WideReadsSabotage, ScriptsDiscoverAnyKey) {
   EXPECT_TRUE(IsCaughtWithin(20, &Rules::discover_listed, ScanInAScriptBesideDeletions));

@@ -29,7 +29,11 @@ constexpr uint32_t kSample = 64;          // so many keys RANDOMKEY draws from, 
 
 constexpr uint32_t kWidenedVnodesMax = 128;
 constexpr uint32_t kLeasedVnodesPerEntry = 2;  // of a page: bounds the leases that a step checks
+// A SCAN that is continued has so many vnodes validated for leases. That costs more than it saves
+// unless its page has some keys, and some for each vnode.
 constexpr uint32_t kVnodesValidatedAhead = 32;
+constexpr size_t kDensePageKeysMin = 8;
+constexpr size_t kDenseVnodeKeysMin = 3;
 
 // A cursor is a place: the slot and, below it, the 32 bits of the place hash.
 constexpr uint64_t CursorAt(uint64_t slot) { return slot << 32; }
@@ -69,6 +73,11 @@ bool HasVnode(std::string_view vnodes, size_t vnode) {
 void AddVnode(uint32_t vnode, uint32_t count, std::string* vnodes) {
   if (vnodes->empty()) vnodes->resize((count + 7) / 8);
   (*vnodes)[vnode / 8] = static_cast<char>((*vnodes)[vnode / 8] | 1 << (vnode % 8));
+}
+
+uint32_t VnodeAt(const Topology& topology, std::string_view position) {
+  const uint64_t slot = std::min<uint64_t>(CursorOf(position) >> 32, kSlots - 1);
+  return topology.VnodeOf(static_cast<uint16_t>(slot));
 }
 
 std::string EndOfVnode(const Topology& topology, uint32_t vnode) {
@@ -151,12 +160,11 @@ bool Keyspace::ReadArguments(const Request& request, Job* job) {
   return true;
 }
 
-// The next vnodes for which this node's copy is enough. False: it is not for the first one. A SCAN
-// that is continued has those ahead of it validated.
+// The next vnodes for which this node's copy is enough. False: it is not for the first one.
 bool Keyspace::PickLeasedRange(Job& job, const Turn& turn) const {
   const Topology& topology = turn.topology();
   const uint32_t vnodes = topology.vnode_count();
-  const uint32_t first = topology.VnodeOf(static_cast<uint16_t>(CursorOf(job.from) >> 32));
+  const uint32_t first = VnodeAt(topology, job.from);
   const uint32_t replicas = turn.view->replicas();
   if (job.level.IsLocal() || job.level.Of(replicas) != replicas / 2 + 1) return false;
   if (job.lists_doubtful) return false;  // One copy may show a deletion that is taken back.
@@ -167,11 +175,6 @@ bool Keyspace::PickLeasedRange(Job& job, const Turn& turn) const {
     if (!job.Includes(end, *turn.view)) continue;
     if (!parts_.own_copy.IsLeasedWhole(end, turn)) break;
     AddVnode(end, vnodes, &bits);
-  }
-  if (job.is_continued) {
-    for (uint32_t next = end; next < std::min(vnodes, first + kVnodesValidatedAhead); ++next) {
-      if (job.Includes(next, *turn.view)) parts_.own_copy.WantLeasedWhole(next, turn);
-    }
   }
   // A scan that has been widened would gain nothing by a short range.
   if (bits.empty() || (end < end_max && end - first < job.vnodes_min)) return false;
@@ -333,6 +336,16 @@ void Keyspace::OnScanTell(Peer from, ScanTell tell, const Turn& turn) {
 }
 
 void Keyspace::GoOnWithScan(Job& job, const Turn& turn) {
+  const uint32_t first = VnodeAt(turn.topology(), job.from);
+  const uint32_t passed = VnodeAt(turn.topology(), job.known) - first;
+  if (job.is_continued && job.need > 1 &&
+      job.items.size() >= std::max(kDensePageKeysMin, kDenseVnodeKeysMin * passed)) {
+    const uint32_t end =
+        std::min(turn.topology().vnode_count(), first + passed + kVnodesValidatedAhead);
+    for (uint32_t vnode = first; vnode < end; ++vnode) {
+      if (job.Includes(vnode, *turn.view)) parts_.own_copy.WantLeasedWhole(vnode, turn);
+    }
+  }
   job.looked_at += job.known == job.until ? job.items.size() : job.page_entries;
   // With more nodes than replicas, few neighbouring vnodes have the same ones.
   if (job.known != job.until) {
