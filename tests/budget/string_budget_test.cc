@@ -107,6 +107,13 @@ TEST(StringBudget, NorDoTransactionsAcrossSlots) {
   EXPECT_LE(LongString(3).CopiesFor(uses), kCopiesMax);
 }
 
+// The key that it declares is written again as it is (primary/named_changes.h).
+TEST(StringBudget, NorDoesAScriptThatWritesOnlyOtherKeys) {
+  const Words script = {
+      "eval", "redis.call('incr', '{k}reads') return redis.call('strlen', KEYS[1])", "1", "k"};
+  EXPECT_LE(LongString(3).CopiesFor({Use{script}}), kCopiesMax);
+}
+
 TEST(StringBudget, ANodeThatDiesAndReturnsCostsAFewCopiesOnce) {
   const std::vector<Use> uses = {{{"setbit", "k", "#", "1"}}, {{"getbit", "k", "#"}}};
   LongString string(3);

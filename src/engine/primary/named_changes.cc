@@ -70,12 +70,19 @@ bool NameChanges(const PrimaryParts& parts, const BaseRecords& base, std::vector
   const auto travels_in_part = [&](size_t i) {
     return changes[i].what == Change::What::kDelta && !base.Differs(i);
   };
+  // A long string that only gets a new name travels as an empty delta.
+  const auto is_long_and_known = [&](size_t i) {
+    return !alone && !base.Differs(i) && base[i].versions.size() == 1 &&
+           StringBytesOf(base[i]) > parts.settings.fetched_string_bytes_max;
+  };
   bool in_parts = false;
   for (size_t i = 0; i < changes.size(); ++i) in_parts = in_parts || travels_in_part(i);
   // All dots come first: the grant may run out while the values of a large group are completed.
   const auto is_changed = [&](size_t i) {
     return !changes.empty() && changes[i].what != Change::What::kNone;
   };
+  for (size_t i = 0; i < base.size(); ++i)
+    in_parts = in_parts || (!is_changed(i) && is_long_and_known(i) && !may_mark(i));
   const bool names_all = changes.empty() || (!alone && !Sabotaged(parts.settings.rules.mark_reads));
   message.items.reserve(base.size());
   for (size_t i = 0; i < base.size(); ++i) {
@@ -98,6 +105,8 @@ bool NameChanges(const PrimaryParts& parts, const BaseRecords& base, std::vector
     CHECK(fits);
     if (changed && !alone) KeepEdits(base[i], !base.Differs(i), &item);
     if (in_parts && base.Differs(i)) patches.back() = item.change;
+    if (!changed && !item.is_marker() && is_long_and_known(i))
+      patches.back() = {Change::What::kDelta, Kind::kString, item.change.expires_ms, {}};
     if (!item.is_marker() && (i < kLinkedPagesMax || !IsPageKey(item.key)))
       history.links.push_back(LinkOf(item, base, i, parts.settings.rules));
     entries.push_back(base.entries()[i]);
