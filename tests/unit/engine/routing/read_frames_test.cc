@@ -24,7 +24,7 @@ class ReadFramesTest : public NodeFixture {
     Answer(peer, TellOfEntry({ask.id, {}}, 0, {}));
     ASSERT_EQ(Replies(), "$-1\r\n");
     Read("get");
-    Read("strlen");
+    Read("llen");
     const auto frames = Sent<AskFrame>();
     ASSERT_EQ(frames.size(), 1u);
     std::tie(replica_, frame_) = frames.front();
@@ -54,6 +54,8 @@ class ReadFramesTest : public NodeFixture {
     return asks.size();
   }
 
+  const std::string no_list_ =
+      "-WRONGTYPE Operation against a key holding the wrong kind of value\r\n";
   std::string tag_ = "{x}";
   Peer replica_ = kSelf;
   AskFrame frame_;
@@ -61,7 +63,7 @@ class ReadFramesTest : public NodeFixture {
 
 TEST_F(ReadFramesTest, EachReadIsAnsweredOnce) {
   Answer(replica_, Told({0, 0, 2, 1, 1}));
-  EXPECT_EQ(Replies(), "$1\r\nv\r\n:1\r\n");
+  EXPECT_EQ(Replies(), "$1\r\nv\r\n" + no_list_);
   EXPECT_EQ(node_->pending(), 0u);
   EXPECT_EQ(node_->client_requests(), 0u);
 }
@@ -72,7 +74,7 @@ TEST_F(ReadFramesTest, AnAnswerWithoutALeaseNeedsASecondAndHoldsUpNoOther) {
   Answer(replica_, tell);
   const Peer second = Sent<Ask>().at(0).first;
   Answer(replica_, Told({1}));
-  EXPECT_EQ(Replies(), ":1\r\n");
+  EXPECT_EQ(Replies(), no_list_);
   Answer(second, tell);
   EXPECT_EQ(Replies(), "$1\r\nv\r\n");
 }
@@ -81,7 +83,7 @@ TEST_F(ReadFramesTest, ASlowReplicaIsHedgedAndItsLateAnswerCounts) {
   node_->OnTick(now_ms_ += settings_.hedge_ms_min);
   EXPECT_EQ(AsksOfOthers(), 2u);
   Answer(replica_, Told({0, 1}));
-  EXPECT_EQ(Replies(), "$1\r\nv\r\n:1\r\n");
+  EXPECT_EQ(Replies(), "$1\r\nv\r\n" + no_list_);
 }
 
 TEST_F(ReadFramesTest, ALostLinkSendsAllReadsElsewhereAtOnce) {
