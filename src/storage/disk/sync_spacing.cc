@@ -8,9 +8,10 @@ namespace {
 constexpr std::chrono::milliseconds kRateWindow{500};
 constexpr std::chrono::seconds kSpacingMax{15};  // then the rate is measured again
 constexpr std::chrono::seconds kBackoffMax{30};
-constexpr double kRateShareMin = 0.9, kRateShareMax = 1.3;
-// Random arrivals seldom fall so far behind. A closed loop does within a few syncs.
-constexpr double kFirstCredit = 24, kCreditMax = 96;
+// Even an open loop has fewer writes with spacing, as more commands on a hot key share one.
+constexpr double kRateShareMin = 0.8, kRateShareMax = 1.3;
+// An open loop seldom falls so far behind. A closed loop does within about twenty syncs.
+constexpr double kFirstCreditS = 0.02, kCreditSMax = 0.06;
 // Below these there is little to save, or only one client.
 constexpr double kSyncsPerIntervalMin = 1.3, kWritesPerSyncMin = 1.15;
 
@@ -25,7 +26,7 @@ void SyncSpacing::OnSync(size_t writes, Clock::time_point now) {
   writes_ += static_cast<double>(writes);
   ++syncs_;
   credit_ += static_cast<double>(writes) - kRateShareMin * unspaced_rate_ * elapsed_s;
-  credit_ = std::min(credit_, kCreditMax);
+  credit_ = std::min(credit_, kCreditSMax * unspaced_rate_);
   if (is_on_ && credit_ < 0) {
     is_on_ = false;
     backoff_ = std::clamp<Clock::duration>(4 * backoff_, kRateWindow, kBackoffMax);
@@ -44,7 +45,7 @@ void SyncSpacing::EndWindow(Clock::time_point now) {
   if (is_on_) {
     backoff_ = {};
     const bool is_same_load =
-        rate > unspaced_rate_ / kRateShareMax && rate < unspaced_rate_ * kRateShareMax;
+        rate > unspaced_rate_ * kRateShareMin && rate < unspaced_rate_ * kRateShareMax;
     is_on_ = is_same_load && now < on_since_ + kSpacingMax;
     return;
   }
@@ -52,7 +53,7 @@ void SyncSpacing::EndWindow(Clock::time_point now) {
            writes_ > kWritesPerSyncMin * syncs_ && rate * interval_s < kWritesMax;
   on_since_ = now;
   unspaced_rate_ = rate;
-  credit_ = kFirstCredit;
+  credit_ = kFirstCreditS * rate;
 }
 
 void SyncSpacing::BeginWindow(Clock::time_point now) {

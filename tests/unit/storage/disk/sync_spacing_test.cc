@@ -48,6 +48,7 @@ TEST_F(SyncSpacingTest, RandomArrivalsAreSpaced) {
 TEST_F(SyncSpacingTest, WaitingClientsLoseAlmostNothing) {
   for (size_t clients : {2, 4, 7}) {
     SpacedShare(OpenLoop(3000));
+    EXPECT_LT(SpacedShare(ClosedLoop(clients)), 0.025) << "the change of load, " << clients;
     EXPECT_LT(SpacedShare(ClosedLoop(clients)), 0.005) << clients;
   }
 }
