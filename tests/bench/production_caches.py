@@ -143,7 +143,8 @@ def publish(results: dict[int, tuple[Result, Result]], options: argparse.Namespa
     text = "\n".join([
         *report.table(head, [row(cluster, *pair) for cluster, pair in results.items()]), "",
         f"Each pair is Kindred / peer. The peer's writes end with `{wait.upper()}`. Measured with "
-        f"`tests/bench/production_caches.py --seconds {options.seconds:g} --keys {options.keys}`.",
+        f"`tests/bench/production_caches.py --seconds {options.seconds:g} --keys {options.keys} "
+        f"--sync-interval-ms {options.sync_interval_ms}`.",
         "", *(f"- {what}: {page.BUILD_IDS.sub('', value)}"
               for what, value in report.machine().items())])
     print(text)
@@ -157,13 +158,15 @@ def main() -> None:
     parser.add_argument("--clusters", type=int, nargs="+", choices=SHAPES, default=list(SHAPES))
     parser.add_argument("--seconds", type=float, default=120, help="of each load on each side")
     parser.add_argument("--keys", type=int, default=1_000_000, help="the most to load beforehand")
+    parser.add_argument("--sync-interval-ms", type=int, default=0, help="Kindred's option")
     parser.add_argument("--write", type=pathlib.Path, help="the page that gets the results")
     options = parser.parse_args()
     wait = "waitaof" if servers.peer_has_waitaof() else "wait"
     results = {}
     for cluster in options.clusters:
         with kindred.temporary_directory() as folder:
-            ours = measure(servers.kindred_three(folder, 0), SHAPES[cluster], options)
+            group = servers.kindred_three(folder, 0, "--sync-interval-ms", options.sync_interval_ms)
+            ours = measure(group, SHAPES[cluster], options)
         with kindred.temporary_directory() as folder:
             peer = measure(servers.redis_replicated(folder, 0), SHAPES[cluster], options,
                            "--wait", wait)

@@ -27,6 +27,8 @@ using Clock = std::chrono::steady_clock;
 constexpr auto kSyncEvery = std::chrono::seconds(1);
 constexpr auto kRetryEvery = std::chrono::milliseconds(100);
 constexpr auto kPressureEvery = std::chrono::milliseconds(50);
+// So many do not wait for the rest of the sync interval.
+constexpr size_t kWritersWorthSync = 64;
 // So long does a thread that is to stop hope for a failing disk.
 constexpr int kRetriesWhenStopping = 10;
 // A buffer that one huge commit has blown up is not kept.
@@ -178,8 +180,8 @@ void CommitThread::Run() {
   bool is_disk_usable = true;
   while (is_disk_usable && !queue_.closed()) {
     const TimePoint now = Clock::now();
-    if (spacing_.is_on()) {
-      queue_.Gather(SyncSpacing::kWritesMax, gathering_since_ + settings_.sync_interval);
+    if (settings_.sync_interval.count() > 0 && settings_.fsync == AppendFsync::kAlways) {
+      queue_.Gather(kWritersWorthSync, gathering_since_ + settings_.sync_interval);
     } else if (gathering_.batches > 1 && gathering_budget_.Allows(now)) {
       const TimePoint until = gathering_since_ + gathering_.longest;
       gathering_budget_.Note(queue_.Gather(gathering_.batches, until), now);
@@ -216,7 +218,6 @@ bool CommitThread::CommitOnce() {
   if (sync && listeners_.on_synced) listeners_.on_synced(took);
   gathering_ = sync ? NextGathering(commit.writers, queue_.waiting(), took) : Gathering();
   gathering_since_ = begun;
-  if (settings_.fsync == AppendFsync::kAlways) spacing_.OnSync(commit.writers, begun);
   stored_keys_.OnWritten(written_keys_);
   reclaimer_.Report(dead);
   freezes_.WaitUntilNone();  // a snapshot that is taken after this has the commit

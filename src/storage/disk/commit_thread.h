@@ -44,7 +44,6 @@
 #include "disk/reclaimer.h"
 #include "disk/stored_keys.h"
 #include "disk/summary_log.h"
-#include "disk/sync_spacing.h"
 #include "rocks/rocks_options.h"
 #include "rocks/write_throttle.h"
 #include "store/store.h"
@@ -128,7 +127,6 @@ class CommitThread {
   rocksdb::WriteBatch batch_;
   std::string format_;        // the highest that it has written
   size_t expiry_ranges_ = 0;  // deleted since it last had that column flushed
-  SyncSpacing spacing_{settings_.sync_interval};
   GatheringBudget gathering_budget_;
   Gathering gathering_;                    // how long the next commit gathers,
   TimePoint gathering_since_{};            // counted from here

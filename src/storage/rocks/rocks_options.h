@@ -49,7 +49,7 @@ struct RocksSettings {
   int open_files_max = -1;  // that RocksDB keeps open; -1: all
   // The logs may lack groups that were synced: somebody has looked at them.
   bool accepts_log_gaps = false;
-  std::chrono::milliseconds sync_interval{0};  // see disk/sync_spacing.h
+  std::chrono::milliseconds sync_interval{0};  // the least time between two syncs
   // The one file that a new data directory may hold already, as it is laid there for the first
   // start; empty: none.
   std::string expected_file = {};
