@@ -39,6 +39,22 @@ TEST_F(RocksStoreTest, ReadsBackWhatIsDurable) {
   EXPECT_EQ(store_->Get(Column::kRecords, "a", &value), Found::kMissing);
 }
 
+TEST_F(RocksStoreTest, WithinTheSyncIntervalOnlyManyWritesAreSynced) {
+  RocksSettings settings = SmallSettings();
+  settings.fsync = AppendFsync::kAlways;
+  settings.sync_interval = std::chrono::seconds(20);
+  Reopen(settings);
+  const auto commit_many = [this](int count) {
+    for (int i = 1; i < count; ++i) store_->Commit(PutBatch("a", "2"));
+    CommitNow(*store_, PutBatch("a", "3"));
+  };
+  commit_many(1);
+  const uint64_t lone = store_->Commit(PutBatch("b", "1"));
+  EXPECT_FALSE(store_->WaitDurable(lone, std::chrono::milliseconds(20)));
+  commit_many(63);
+  EXPECT_GE(store_->durable(), lone);
+}
+
 std::string KeysIn(ColumnSnapshot& snapshot, std::string_view from, std::string_view until) {
   std::string keys;
   snapshot.Scan(from, until, [&](std::string_view key, std::string_view) {
