@@ -366,7 +366,7 @@ void TransactionRun::OnComputed(const Turn& turn) {
   });
   for (const size_t key : not_overwritten) reads_.Forget(key);
   if (!not_overwritten.empty()) return Read(turn);
-  if (DismissUnlocked(turn)) return Restart(turn);
+  if (!computation_->was_killed() && DismissUnlocked(turn)) return Restart(turn);
   computation_->writes() ? Prepare(turn) : Validate(turn);
 }
 
