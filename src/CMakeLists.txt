@@ -41,7 +41,7 @@ kindred_layer(commands/keys lists merging sorted_sets)
 target_link_libraries(kindred_keys PRIVATE kindred_rdb)
 kindred_layer(commands/families bitmaps bloom geo hyperloglog json keys sort streams)
 kindred_layer(commands/lua base)
-kindred_layer(commands/script command lua)
+kindred_layer(commands/script command lua collection)
 
 kindred_layer(search/text base)
 kindred_layer(search/schema geo json text)

@@ -72,7 +72,8 @@ class ScriptRun {
   void AskSession(const CommandRow& row, Args args, ReplyWriter& reply);
   ScriptKeyspace& keyspace();
   void Flush(uint8_t db);
-  void Swap(uint8_t one, uint8_t other);
+  void Swap(uint8_t one, uint8_t other, ReplyWriter& reply);
+  void NoteReplaced(const KeyDraft& key);
   void Replace(const KeyDraft& key, Change change);
 
   const Script& script_;

@@ -5,7 +5,9 @@
 #include <utility>
 
 #include "base/number.h"
+#include "collection/command_keys.h"
 #include "command/handler_tools.h"
+#include "command/run_command.h"
 #include "command/scan_options.h"
 #include "resp/errors.h"
 #include "script/script_run.h"
@@ -28,6 +30,42 @@ std::optional<uint16_t> NumberBelow(std::string_view text, size_t end) {
 Change ChangeThatCopies(const ValueView* value) {
   if (value == nullptr) return Change::Delete();
   return Change::Put({value->kind, value->expires_ms, std::string(value->payload)});
+}
+
+bool IsPagedValue(const ValueView* value) {
+  return value != nullptr && CollectionHead::Of(value->kind, value->payload).tree.time != 0;
+}
+
+// Pages belong to one key of one database, so they are copied.
+void ExchangeValues(CommandKeys& keys, Args, ReplyWriter&) {
+  const auto paged = [](CommandKey& key) {
+    return IsPagedValue(key.value()) ? key.Find(key.value()->kind) : nullptr;
+  };
+  Collection* const sources[] = {paged(keys[0]), paged(keys[1])};
+  for (size_t from = 0; from < 2; ++from) {
+    const ValueView* const value = keys[from].value();
+    if (sources[from] == nullptr) {
+      keys[1 - from].Take(ChangeThatCopies(value));
+    } else {
+      keys[1 - from].Replace(value->kind, value->expires_ms).CopyFrom(*sources[from]);
+    }
+  }
+}
+
+// Runs it in the place of COPY's handler, without events. Returns the error reply, if any.
+std::string ExchangePaged(const KeyDraft& here, const KeyDraft& there, CommandRow copy, Call call) {
+  copy.run = [](std::span<Draft* const> both, Args words, const Call& its, ReplyWriter& out) {
+    CommandKeys::RunHandler(ExchangeValues, both, words, its, out);
+  };
+  call.db = here.db;
+  call.events = nullptr;
+  const std::string db = std::to_string(call.databases().Named(there.db));
+  const std::string_view args[] = {copy.name, here.name, there.name, "db", db};
+  Draft* const drafts[] = {here.draft, there.draft};
+  std::string bytes;
+  ReplyWriter reply(&bytes, 2);
+  RunCommand(copy, args, drafts, call, reply);
+  return bytes.starts_with('-') ? bytes : std::string();
 }
 
 // The run will not count, and what it listed now would have to be listed again under the lock.
@@ -113,8 +151,7 @@ bool ScriptRun::RunOnKeyspace(const CommandRow& row, Args args, ReplyWriter& rep
     if (!one.has_value() || !other.has_value()) return false;  // the session has the error
     const DatabaseMap databases = call_.databases();
     Swap(databases.Stored(static_cast<uint8_t>(*one)),
-         databases.Stored(static_cast<uint8_t>(*other)));
-    reply.Simple("OK");
+         databases.Stored(static_cast<uint8_t>(*other)), reply);
   } else {
     return false;
   }
@@ -161,8 +198,8 @@ void ScriptRun::Flush(uint8_t db) {
   }
 }
 
-void ScriptRun::Swap(uint8_t one, uint8_t other) {
-  if (one == other || IsVoidBeforeLock(context())) return;
+void ScriptRun::Swap(uint8_t one, uint8_t other, ReplyWriter& reply) {
+  if (one == other || IsVoidBeforeLock(context())) return reply.Simple("OK");
   for (const uint8_t db : {one, other}) NeedAllKeys(context(), db);
   ScriptKeyspace::Names names = keyspace().Keys(one, "*");
   for (std::string_view name : keyspace().Keys(other, "*")) names.push_back(name);
@@ -170,15 +207,27 @@ void ScriptRun::Swap(uint8_t one, uint8_t other) {
   names.erase(std::unique(names.begin(), names.end()), names.end());
   for (std::string_view name : names) {
     const KeyDraft here = DraftOf(name, one), there = DraftOf(name, other);
+    if (IsPagedValue(here.draft->value()) || IsPagedValue(there.draft->value())) {
+      const CommandRow& copy = *context().scripts->commands()->Find("copy");
+      const std::string error = ExchangePaged(here, there, copy, call_);
+      if (!error.empty()) return reply.Raw(error);
+      for (const KeyDraft& key : {here, there}) NoteReplaced(key);
+      continue;
+    }
     Change to_there = ChangeThatCopies(here.draft->value());
     Replace(here, ChangeThatCopies(there.draft->value()));
     Replace(there, std::move(to_there));
   }
+  reply.Simple("OK");
+}
+
+void ScriptRun::Replace(const KeyDraft& key, Change change) {
+  key.draft->Take(std::move(change));
+  NoteReplaced(key);
 }
 
 // Clients that track the key are told; there is no keyspace notification.
-void ScriptRun::Replace(const KeyDraft& key, Change change) {
-  key.draft->Take(std::move(change));
+void ScriptRun::NoteReplaced(const KeyDraft& key) {
   keyspace().OnCommand(key);
   if (call_.events != nullptr) call_.events->push_back({std::string(key.name), key.db});
 }

@@ -132,6 +132,37 @@ def test_three_nodes_answer_like_redis(directory):
     compare_with_redis(directory, 3)
 
 
+def test_a_swap_carries_large_collections(directory):
+    fill = """
+        for i = 1, 600 do
+            redis.call('select', 0)
+            redis.call('hset', 'both', i, i) redis.call('rpush', 'list', i)
+            redis.call('xadd', 'log', i .. '-0', 'f', i)
+            redis.call('select', 1)
+            redis.call('zadd', 'both', i, i) redis.call('sadd', 'set', 'm' .. i)
+        end
+        redis.call('set', 'list', 'text') redis.call('pexpireat', 'set', 99999999999999)"""
+    swap = " redis.call('swapdb', 0, 1) "
+    steps = (fill, swap, swap + "redis.call('rpush', 'list', 'last')" + swap, swap,
+             "redis.call('flushall')" + fill + swap)
+    reads = {"hash": ("hvals",), "list": ("lrange", 0, -1), "stream": ("xrange", "-", "+"),
+             "zset": ("zrange", 0, -1), "set": ("sort", "alpha"), "string": ("get",)}
+
+    def contents(client):
+        for db in (1, 0):
+            client("select", db)
+            for key in sorted(client("keys", "*")):
+                command, *more = reads[client("type", key)]
+                value = client(command, key, *more)
+                yield db, key, client("pexpiretime", key), value if more else sorted(value)
+
+    redis = RedisServer(f"{directory}/redis", free_port()).start().wait_ready()
+    with redis.client() as theirs, start(directory, 3)[-1].client(timeout=60.0) as ours:
+        for script in steps:
+            assert ours("eval", script, 0) == theirs("eval", script, 0)
+            assert list(contents(ours)) == list(contents(theirs)), script
+
+
 def scan_many(directory, nodes):
     cluster = start(directory, nodes)
     with cluster[0].client(timeout=120.0) as client:
