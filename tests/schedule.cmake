@@ -45,7 +45,7 @@ set(KINDRED_LONG
   eviction:*replicas_agree*
   exactly_once:*fifty*,*full_frames*
   expired_events:*rolling_restart*,*a_join*,*frozen_node*
-  flush:*five_nodes*
+  flush:*one_kill*,*five_nodes*
   forgetting:*stood_still*
   founding:*every_size*,*of_seven*,*nine_pods*,*agree_on_a_founder
   hostile:*takes_nothing,*many_slow_readers

@@ -212,5 +212,27 @@ def test_no_node_shows_the_old_database_after_another_has_shown_the_new(director
             wait_until(lambda wanted=generation: wanted in seen)
 
 
+def test_one_kill_ends_a_script_whose_lock_has_lapsed(directory):
+    cluster = Cluster(directory, 3).start()
+    code = ("#!lua name=l\nredis.register_function('f', function() redis.call('flushdb') "
+            "if redis.call('get', 'k') == false then while true do end end end)")
+    with cluster[2].client(timeout=40.0) as caller, cluster[2].client() as operator:
+        caller("function", "load", code)
+        caller("set", "k", "v")
+        caller.send("fcall", "f", 0)
+
+        def running_ms():
+            running = operator("function", "stats")[1]
+            return running[-1] if running else 0
+
+        wait_until(lambda: running_ms() > 1000, 30.0)
+        cluster[2].pause()
+        with cluster[0].client(timeout=40.0) as other:
+            assert other("get", "k") == b"v"
+        cluster[2].resume()
+        assert operator("function", "kill") == "OK"
+        assert "killed" in str(caller.read())
+
+
 if __name__ == "__main__":
     run(globals())
