@@ -25,7 +25,7 @@ more_jobs = $$(($(JOBS) + 3))
 ctest = ctest -j $(1) $(2) --output-junit "$(JUNIT)" $(CTEST_FLAGS) && tests/skips.py list "$(JUNIT)"
 JUNIT ?= $(CURDIR)/build/$@.xml
 PARTS ?= test lint test-long soak test-models upgrade-test test-package test-image test-chart \
-  test-debian13 asan tsan
+  test-debian13 test-endurance asan tsan
 
 # Servers from conda-forge, with which the long tests compare. A folder is named PACKAGE-VERSION.
 redis_8 = build-peers/redis-server-8.8/bin/redis-server
@@ -36,7 +36,7 @@ peers = $(redis_8) $(valkey_9) $(kvrocks)
 .DEFAULT_GOAL := help
 .PHONY: run build test check soak lint install uninstall installable package bench format asan tsan sim \
   build-tests test-full parts test-long test-models test-package test-debian13 upgrade-test clean help deps \
-  image manifest test-image test-chart last-release version
+  image manifest test-image test-chart test-endurance last-release version
 
 help:  ## Show this list
 	@grep -E '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
@@ -164,6 +164,9 @@ sim: deps-build-test  ## Replay one simulated run (SEED=42), or run a swarm (SEE
 upgrade-test: build deps-test  ## Build the last release, and roll a loaded cluster from it to this build
 	tests/upgrade/build_release.sh $(RELEASE) $(JOBS)
 	KINDRED_BINARY=$(CURDIR)/build/kindred tests/upgrade/roll.py build-$(RELEASE)/build/kindred
+
+test-endurance: build deps-test  ## Load, back up and restart three nodes for an hour (ENDURANCE="--minutes 10 --megabytes 300")
+	KINDRED_BINARY=$(CURDIR)/build/kindred tests/endurance/endure.py $(ENDURANCE)
 
 format: deps-lint  ## Format all C++ sources
 	find src tests redis-compat-tests/hiredis -name '*.h' -o -name '*.cc' | xargs clang-format -i

@@ -1,0 +1,220 @@
+"""The clients of the endurance run. Each keeps a constant amount of data, and is the only writer of
+its keys. So it knows every reply, and a later write cannot hide that an earlier one was lost."""
+
+import collections
+import hashlib
+import random
+import time
+from collections.abc import Iterator
+
+import indexes
+from bank import ACCOUNTS
+from kindred import Client, ReplyError, wait_until
+
+
+def ask(client: Client, commands: list[tuple]) -> list:
+    replies = client.pipeline(commands)
+    for command, reply in zip(commands, replies):
+        assert not isinstance(reply, ReplyError), f"{command[:2]}: {reply}"
+    return replies
+
+
+def portions(count: int) -> Iterator[range]:
+    return (range(first, min(first + 200, count)) for first in range(0, count, 200))
+
+
+def payload(name: object, size: int) -> bytes:
+    """It begins with its name, and does not compress."""
+    head = f"{name} ".encode()
+    return head + hashlib.shake_128(head).digest(size - len(head))
+
+
+class Workload:
+    name: str
+    keys: int  # that do not expire
+
+    def fill(self, client: Client) -> None:
+        """Writes the data that the first step expects."""
+
+    def step(self, client: Client, number: int) -> None:
+        raise NotImplementedError
+
+    def check(self, client: Client, acked: int, sent: int) -> None:
+        """The data must show the first `acked` steps, and none after the first `sent`."""
+        raise NotImplementedError
+
+
+class Strings(Workload):
+    """Overwrites and reads random keys."""
+
+    def __init__(self, name: str, total_bytes: int, value_bytes: int) -> None:
+        self.name, self.keys, self.value_bytes = name, total_bytes // value_bytes, value_bytes
+        self.versions = [0] * self.keys
+
+    def _value(self, key: int, version: int) -> bytes:
+        return payload(f"{version} {key}", self.value_bytes)
+
+    def _written_in(self, step: int) -> list[int]:
+        return random.Random(step).sample(range(self.keys), 20)
+
+    def _versions_after(self, steps: int) -> collections.Counter:
+        return collections.Counter(key for step in range(steps) for key in self._written_in(step))
+
+    def _expect(self, key: int, value: bytes | None, oldest: int, newest: int) -> None:
+        assert any(value == self._value(key, version) for version in range(oldest, newest + 1)), \
+            f"{self.name}:{key} is {value!r:.30}, not of version {oldest} to {newest}"
+
+    def fill(self, client: Client) -> None:
+        for keys in portions(self.keys):
+            ask(client, [("set", f"{self.name}:{key}", self._value(key, 0)) for key in keys])
+
+    def step(self, client: Client, number: int) -> None:
+        keys = self._written_in(number)
+        for key, value in zip(keys, ask(client, [("get", f"{self.name}:{key}") for key in keys])):
+            self._expect(key, value, self.versions[key], self.versions[key])
+            self.versions[key] += 1
+        ask(client, [("set", f"{self.name}:{key}", self._value(key, self.versions[key]))
+                     for key in keys])
+
+    def check(self, client: Client, acked: int, sent: int) -> None:
+        oldest, newest = self._versions_after(acked), self._versions_after(sent)
+        for keys in portions(self.keys):
+            values = ask(client, [("get", f"{self.name}:{key}") for key in keys])
+            for key, value in zip(keys, values):
+                self._expect(key, value, oldest[key], newest[key])
+
+
+class Expiring(Workload):
+    """Writes new keys with a TTL. It reads them halfway through their life, and never again."""
+
+    name, keys = "expiring", 0
+    TTL_SECONDS = 10
+
+    def __init__(self) -> None:
+        self.unread = collections.deque()
+
+    def step(self, client: Client, number: int) -> None:
+        values = {f"expiring:{number}:{i}": payload(number, 200 * (i + 1)) for i in range(10)}
+        self.unread.append((time.monotonic(), values))
+        ask(client, [("set", *pair, "ex", self.TTL_SECONDS) for pair in values.items()])
+        while self.unread and time.monotonic() - self.unread[0][0] > self.TTL_SECONDS / 2:
+            written, values = self.unread.popleft()
+            found = client("mget", *values)
+            may_have_expired = time.monotonic() - written > self.TTL_SECONDS - 1
+            for (key, value), reply in zip(values.items(), found):
+                assert reply == value or reply is None and may_have_expired, f"{key} is lost"
+
+    def check(self, client: Client, acked: int, sent: int) -> None:
+        wait_until(lambda: not client("keys", "expiring:*"), self.TTL_SECONDS + 5, "keys expire")
+
+
+class Queues(Workload):
+    """Passes numbered jobs through a list, and through a stream with a consumer group."""
+
+    name, keys = "queues", 2
+    BACKLOG = 1000
+
+    @staticmethod
+    def _entry(job: int) -> list:
+        return [b"%d-1" % job, [b"job", payload(job, 300)]]
+
+    def _add(self, job: int) -> list[tuple]:
+        entry_id, fields = self._entry(job)
+        return [("rpush", "list", fields[1]),
+                ("xadd", "stream", "maxlen", self.BACKLOG + 1, entry_id, *fields)]
+
+    def fill(self, client: Client) -> None:
+        for jobs in portions(self.BACKLOG):
+            ask(client, [command for job in jobs for command in self._add(job)])
+        client("xgroup", "create", "stream", "workers", 0)
+
+    def step(self, client: Client, number: int) -> None:
+        entry = self._entry(number)
+        length, _, *taken = ask(client, [
+            *self._add(number + self.BACKLOG), ("blpop", "list", 0),
+            ("xreadgroup", "group", "workers", "one", "count", 1, "streams", "stream", ">"),
+            ("xack", "stream", "workers", entry[0])])
+        assert length == self.BACKLOG + 1, f"the list has {length} jobs"
+        assert taken == [[b"list", entry[1][1]], [[b"stream", [entry]]], 1], (number, taken)
+
+    def check(self, client: Client, acked: int, sent: int) -> None:
+        jobs = client("lrange", "list", 0, -1)
+        first, last = (int(jobs[end].split()[0]) for end in (0, -1))
+        assert acked <= first <= last + 1 - self.BACKLOG <= sent, (acked, first, last, sent)
+        assert jobs == [payload(job, 300) for job in range(first, last + 1)], "the list differs"
+        entries = client("xrange", "stream", "-", "+")[-self.BACKLOG:]
+        first = int(entries[0][0].split(b"-")[0])
+        assert acked <= first <= sent, (acked, first, sent)
+        assert entries == [self._entry(first + i) for i in range(self.BACKLOG)], "the stream differs"
+        assert client("xpending", "stream", "workers")[0] <= min(1, sent - acked)
+
+
+class Transfers(Workload):
+    """Moves money between slots, with MULTI and with a script in turn."""
+
+    name, keys = "transfers", len(ACCOUNTS) + 1
+    SCRIPT = """redis.call('decrby', KEYS[1], ARGV[1]) redis.call('incrby', KEYS[2], ARGV[1])
+                return redis.call('incr', KEYS[3])"""
+
+    @staticmethod
+    def _parties(step: int) -> list[str]:
+        return random.Random(step).sample(ACCOUNTS, 2)
+
+    def fill(self, client: Client) -> None:
+        ask(client, [("set", key, 0) for key in ("transfers", *ACCOUNTS)])
+
+    def step(self, client: Client, number: int) -> None:
+        payer, payee = self._parties(number)
+        if number % 2:
+            count = client("eval", self.SCRIPT, 3, payer, payee, "transfers", number)
+        else:
+            count = ask(client, [("multi",), ("decrby", payer, number), ("incrby", payee, number),
+                                 ("incr", "transfers"), ("exec",)])[-1][-1]
+        assert count == number + 1, f"{count} transfers, not {number + 1}"
+
+    def check(self, client: Client, acked: int, sent: int) -> None:
+        count, *balances = map(int, client("mget", "transfers", *ACCOUNTS))
+        assert acked <= count <= sent, (acked, count, sent)
+        wanted = dict.fromkeys(ACCOUNTS, 0)
+        for number in range(count):
+            payer, payee = self._parties(number)
+            wanted[payer] -= number
+            wanted[payee] += number
+        assert balances == list(wanted.values()), f"the balances are {balances}, not {wanted}"
+
+
+class Documents(Workload):
+    """Replaces the oldest document of a search index by a new one, and searches for both."""
+
+    name = "documents"
+
+    def __init__(self, count: int) -> None:
+        self.keys = count
+
+    def fill(self, client: Client) -> None:
+        client("ft.create", "docs", *indexes.SCHEMA)
+        for numbers in portions(self.keys):
+            ask(client, [indexes.document(number) for number in numbers])
+
+    def step(self, client: Client, number: int) -> None:
+        new = number + self.keys
+        done = ask(client, [("multi",), indexes.document(new), ("del", f"doc:{number}"), ("exec",)])
+        assert done[-1] == [3, 1], (number, done)
+        found = client("ft.search", "docs", f"@n:[-inf {number}] | @n:[{new} inf]", "nocontent")
+        assert found == [1, b"doc:%d" % new], (new, found)
+
+    def check(self, client: Client, acked: int, sent: int) -> None:
+        def is_built() -> bool:
+            facts = client("ft.info", "docs")
+            return int(facts[facts.index("indexing") + 1]) == 0
+
+        wait_until(is_built, 300, "the index is built")
+        count, oldest = client("ft.search", "docs", "*", "nocontent", "sortby", "n", "limit", 0, 1)
+        first = int(oldest.removeprefix(b"doc:"))
+        assert count == self.keys, f"the index has {count} documents, not {self.keys}"
+        assert acked <= first <= sent, (acked, first, sent)
+        for numbers in portions(self.keys):
+            writes = [indexes.document(first + number) for number in numbers]
+            found = ask(client, [("hmget", key, *pairs[::2]) for _, key, *pairs in writes])
+            for (_, key, *pairs), values in zip(writes, found):
+                assert Client.encode(*values) == Client.encode(*pairs[1::2]), f"{key} differs"
