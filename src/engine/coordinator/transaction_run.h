@@ -138,7 +138,7 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
   uint64_t late_ms_ = 0;    // extra time, since an attempt has run out of it
   uint32_t failed_validations_ = 0;
   uint32_t failed_borrowings_ = 0;
-  uint32_t pauses_ = 0;  // attempts with one
+  uint32_t pauses_ = 0;                        // attempts with one
   uint32_t flushes_ = parts_.flushes.count();  // before its records were read
   absl::btree_set<ScriptWants::Key> dropped_;  // keys that earlier attempts have found
   uint64_t after_ = 0;                         // see JobResult
