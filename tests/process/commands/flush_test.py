@@ -101,7 +101,7 @@ def test_a_single_server_forgets_what_was_counted_before(directory):
 
 def flush_once_beside(servers, command, work):
     with repeating([(server, work) for server in servers * (6 // len(servers))]) as wait_for, \
-            servers[0].client(timeout=40) as client:
+            servers[0].client(timeout=40.0 if command in SCRIPTS else 10.0) as client:
         wait_for(2)
         assert client(*command) == "OK"
         wait_for(2)

@@ -42,7 +42,7 @@ TEST_F(RocksStoreTest, ReadsBackWhatIsDurable) {
 TEST_F(RocksStoreTest, WithinTheSyncIntervalOnlyManyWritesAreSynced) {
   RocksSettings settings = SmallSettings();
   settings.fsync = AppendFsync::kAlways;
-  settings.sync_interval = std::chrono::seconds(20);
+  settings.sync_interval = std::chrono::seconds(60);  // longer than CommitNow waits
   Reopen(settings);
   const auto commit_many = [this](int count) {
     for (int i = 1; i < count; ++i) store_->Commit(PutBatch("a", "2"));
