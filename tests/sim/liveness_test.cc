@@ -232,6 +232,16 @@ TEST(Liveness, GoodLinksAreNotTakenForBroken) {
   EXPECT_FALSE(InSomeSeed(ASlowStartBreaksALink));
 }
 
+// The pauses end at each phase of the heartbeats.
+TEST(Liveness, APauseBreaksNoLink) {
+  for (uint64_t us = kSecondUs; us < kSecondUs * 5 / 4; us += 10'000) {
+    World world(us, ThreeServers({}));
+    world.RunUntil(3 * kSecondUs);
+    world.PauseNode(2, us);
+    EXPECT_FALSE(SeesABrokenLinkWithin(world, us + kSecondUs)) << us;
+  }
+}
+
 TEST(LivenessSabotage, GoodLinksAreTakenForBrokenWithoutTheGrace) {
   for (const auto happens : {AClockBreaksALink, ASlowStartBreaksALink}) {
     EXPECT_TRUE(

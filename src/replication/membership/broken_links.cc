@@ -31,6 +31,8 @@ BrokenLinks::BrokenLinks(uint64_t self, uint64_t heartbeat_ms, uint64_t suspect_
       announces_(announces) {}
 
 // Further heartbeats are sent to a peer that seems to stall. They count as one with the last.
+// So do heartbeats that a stall has held up. Their answers come in a burst, whereas a slow link
+// keeps them as far apart as they were sent.
 void BrokenLinks::OnRoundTrip(uint64_t node, uint64_t asked_ms, uint64_t now_ms) {
   Member& member = members_[node];
   std::deque<uint64_t>& kept = member.round_trips_ms;
@@ -39,7 +41,9 @@ void BrokenLinks::OnRoundTrip(uint64_t node, uint64_t asked_ms, uint64_t now_ms)
     kept.back() = std::min(kept.back(), ms);
     return;
   }
-  member.asked_ms = asked_ms;
+  const uint64_t sent_apart_ms = asked_ms - std::exchange(member.asked_ms, asked_ms);
+  const uint64_t answered_apart_ms = now_ms - std::exchange(member.answered_ms, now_ms);
+  if (!kept.empty() && 2 * answered_apart_ms < sent_apart_ms) kept.pop_back();
   kept.push_back(ms);
   if (kept.size() > kRoundTripsKept) kept.pop_front();
 }

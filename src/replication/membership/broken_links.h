@@ -85,6 +85,7 @@ class BrokenLinks {
     Neighbor neighbor;
     std::deque<uint64_t> round_trips_ms;  // the last few,
     uint64_t asked_ms = 0;                // and when the last of them began
+    uint64_t answered_ms = 0;             // and ended
     uint64_t round_trip_ms = 0;           // as it is reported,
     uint64_t measured_ms = 0;             // and when it was last that long
     uint64_t hold_ms = 0;                 // so long a broken link has to be well again

@@ -75,6 +75,17 @@ TEST_F(BrokenLinksTest, QuickLinksAreNotReported) {
   EXPECT_TRUE(links_->report().empty()) << "one stall is no slow link";
 }
 
+TEST_F(BrokenLinksTest, TheAnswersAfterAPauseAreNoSlowLink) {
+  Be(kNodeA);
+  is_silent_[kNodeB] = true;
+  Pass(1500);
+  for (uint64_t ms : {1225, 975, 725, 475, 225}) {
+    links_->OnRoundTrip(kNodeB, now_ms_ - ms, now_ms_);
+    Pass(25);
+    EXPECT_TRUE(links_->report().empty()) << ms;
+  }
+}
+
 TEST_F(BrokenLinksTest, ANodeThatReachesBothEndsBridgesTheLink) {
   Be(kNodeB);
   reports_[kNodeA].slow = {{kNodeC, kDown}};
