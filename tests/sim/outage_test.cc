@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "request/awaited_members.h"
+#include "request/fallback_nodes.h"
 #include "request/locate.h"
 #include "request/redundancy.h"
-#include "request/stand_ins.h"
 #include "tests/sim/exact_clients.h"
 #include "tests/sim/operator.h"
 #include "topology/planner.h"
@@ -55,7 +55,7 @@ Roles RolesOf(Operator& op, const std::string& key, size_t at = 0) {
   Roles roles;
   for (size_t node = 0; node < op.world().size(); ++node) {
     const Peer peer = op.world().node(at).shared().cluster().PeerOf(op.IdOf(node));
-    const bool stands_in = StandIns::Eligible(view, vnode).Has(peer);
+    const bool stands_in = FallbackNodes::Eligible(view, vnode).Has(peer);
     Nodes& role = view.ReplicasOf(vnode).Has(peer) ? roles.replicas
                   : stands_in                      ? roles.stand_ins
                                                    : roles.unrelated;

@@ -1,5 +1,5 @@
 // A stand-in edits a set in two outages, and has forgotten the first edit by the second
-// (primary/stand_in_actors.h).
+// (primary/fallback_actors.h).
 #include <gtest/gtest.h>
 
 #include <string>

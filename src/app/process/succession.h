@@ -1,5 +1,5 @@
 // How a member gets over damaged files: in the same process an empty *successor* takes its place,
-// like that of a node whose disk is lost, and is filled by the others (maintenance/filler.h).
+// like that of a node whose disk is lost, and is filled by the others (maintenance/bootstrapper.h).
 //
 // What is whole is not kept. Nobody can tell what the damaged bytes were: a write that this node
 // has acknowledged, a grant, or the deletion of what an older file still has. So none of its copies

@@ -1,5 +1,5 @@
 // EVAL and its like: the rows, which clients and COMMAND see. The node makes a call of a script of
-// them (coordinator/group_run.h). Constant data; any thread.
+// them (coordinator/compound_executor.h). Constant data; any thread.
 #ifndef KINDRED_SCRIPT_EVAL_COMMANDS_H_
 #define KINDRED_SCRIPT_EVAL_COMMANDS_H_
 

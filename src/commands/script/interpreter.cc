@@ -315,16 +315,18 @@ void Interpreter::Call(const Script& script, ReplyWriter& reply) {
 // while it wants something may just have guessed wrongly, and gets another turn on the loop.
 void Interpreter::NoteStop(ScriptContext& context) {
   const LuaMeter::Stop stop = sandbox_->meter().stop();
-  if (stop == LuaMeter::Stop::kClock || (stop == LuaMeter::Stop::kFuel && context.wants.empty())) {
-    context.wants.time = true;
+  if (stop == LuaMeter::Stop::kClock ||
+      (stop == LuaMeter::Stop::kFuel && context.missing_inputs.empty())) {
+    context.missing_inputs.time = true;
   }
 }
 
 void Interpreter::OnCommand(lua_State* lua) {
   LuaMeter& meter = sandbox_->meter();
   const ScriptContext& context = run_->context();
-  if (context.stop != nullptr && !context.wants.empty() &&
-      std::exchange(wanted_keys_, context.wants.keys.size()) != context.wants.keys.size()) {
+  if (context.stop != nullptr && !context.missing_inputs.empty() &&
+      std::exchange(wanted_keys_, context.missing_inputs.keys.size()) !=
+          context.missing_inputs.keys.size()) {
     meter.set_fuel_max(meter.fuel() + kGuessFuelMax);
   }
   meter.Check(lua);  // the command may have taken any time

@@ -5,7 +5,7 @@
 namespace kindred {
 
 // On the wire `queries` is a list of commands, of which only counts whether it is empty.
-std::string ScriptWants::Encode() const {
+std::string MissingInputs::Encode() const {
   std::string bytes;
   ByteWriter out(&bytes);
   out.Varint(command);
@@ -25,27 +25,27 @@ std::string ScriptWants::Encode() const {
   return bytes;
 }
 
-bool ScriptWants::Decode(std::string_view bytes, ScriptWants* wants) {
+bool MissingInputs::Decode(std::string_view bytes, MissingInputs* missing_inputs) {
   ByteReader in(bytes);
-  wants->command = in.Varint();
+  missing_inputs->command = in.Varint();
   for (uint64_t n = in.Varint(); n > 0 && in.ok(); --n) {
-    Key& key = wants->keys.emplace_back();
+    Key& key = missing_inputs->keys.emplace_back();
     key.name = in.Bytes();
     key.db = in.U8();
   }
   for (uint64_t n = in.Varint(); n > 0 && in.ok(); --n) {
-    wants->queries = true;
+    missing_inputs->queries = true;
     for (uint64_t args = in.Varint(); args > 0 && in.ok(); --args) in.Bytes();
     in.U8();
   }
-  wants->source = in.U8() != 0;
-  wants->time = in.U8() != 0 && !wants->queries;
+  missing_inputs->source = in.U8() != 0;
+  missing_inputs->time = in.U8() != 0 && !missing_inputs->queries;
   return in.AtEnd();
 }
 
 KeyDraft ScriptContext::Guess(std::string_view key, uint8_t db, uint64_t now_ms) {
   static const Record kNoRecord;
-  ScriptWants::Key name{std::string(key), db};
+  MissingInputs::Key name{std::string(key), db};
   auto place = guesses.lower_bound(name);
   if (place == guesses.end() || place->first != name) {
     const Record& record = guess == nullptr ? kNoRecord : *guess(key, db);
@@ -57,7 +57,7 @@ KeyDraft ScriptContext::Guess(std::string_view key, uint8_t db, uint64_t now_ms)
 const std::string* ScriptContext::ReplyTo(const ScriptQueries::Command& command) {
   const auto found = queries->replies.find(command);
   if (found != queries->replies.end()) return &found->second;
-  wants.queries = true;
+  missing_inputs.queries = true;
   if (queries->size() <= ScriptQueries::kQueriesMax) queries->open_commands.insert(command);
   return nullptr;
 }

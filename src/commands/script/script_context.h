@@ -34,7 +34,7 @@ inline constexpr std::string_view kScriptTooLarge =
     "different queries; nothing was done";
 inline constexpr std::string_view kScriptKilled = "ERR Script killed by user with SCRIPT KILL...";
 
-struct ScriptWants {
+struct MissingInputs {
   struct Key {
     std::string name;
     uint8_t db = 0;
@@ -52,7 +52,7 @@ struct ScriptWants {
 
   // Between nodes.
   std::string Encode() const;
-  static bool Decode(std::string_view bytes, ScriptWants* wants);
+  static bool Decode(std::string_view bytes, MissingInputs* missing_inputs);
 };
 
 // What a script publishes, which clients get when it has ended.
@@ -95,8 +95,8 @@ struct ScriptContext {
   // Null: there are none.
   std::function<bool(const Record&)> is_outline;
 
-  ScriptWants wants;
-  std::map<ScriptWants::Key, Draft> guesses;
+  MissingInputs missing_inputs;
+  std::map<MissingInputs::Key, Draft> guesses;
   ScriptTally tally;
   std::vector<ScriptMessage> messages;
   std::vector<std::pair<int, std::string>> log;  // what it has logged, with Redis's levels

@@ -74,7 +74,7 @@ ScriptKeyspace::View& ScriptKeyspace::ViewOf(KeyFilter filter) {
 }
 
 void ScriptKeyspace::Want(const View& view, uint64_t from, uint64_t examine) {
-  context_.wants.queries = true;
+  context_.missing_inputs.queries = true;
   if (queries_.size() > ScriptQueries::kQueriesMax) return;
   queries_.open_ranges.insert({*view.filter, from, examine});
 }
@@ -83,8 +83,8 @@ void ScriptKeyspace::Want(const View& view, uint64_t from, uint64_t examine) {
 bool ScriptKeyspace::MayExamine(size_t keys) {
   if (context_.stop != nullptr) return !context_.stop->load(std::memory_order_relaxed);
   examined_ += keys;
-  if (examined_ > kExaminedOnLoopMax) context_.wants.time = true;
-  return !context_.wants.time;
+  if (examined_ > kExaminedOnLoopMax) context_.missing_inputs.time = true;
+  return !context_.missing_inputs.time;
 }
 
 ScriptKeyspace::Names ScriptKeyspace::Keys(uint8_t db, std::string_view pattern) {

@@ -24,7 +24,7 @@ void RunScript(KeyDrafts keys, Args args, const Call& call, ReplyWriter& reply) 
                                              : scripts.Find(script_call.sha);
   if (script == nullptr) {
     if (script_call.source.empty()) {
-      call.script->wants.source = true;
+      call.script->missing_inputs.source = true;
       return reply.Nil();
     }
     const auto added = scripts.Add(script_call.source, false);

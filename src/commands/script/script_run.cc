@@ -194,7 +194,7 @@ KeyDraft ScriptRun::DraftOf(std::string_view key, uint8_t db, bool needs_value) 
   const KeyDraft guess = context().Guess(is_too_large ? "" : key, db, call_.now_ms);
   if (wanted_.insert(guess.draft).second) {
     wanted_bytes_ += guess.name.size();
-    context().wants.keys.push_back({std::string(guess.name), db});
+    context().missing_inputs.keys.push_back({std::string(guess.name), db});
   }
   return guess;
 }

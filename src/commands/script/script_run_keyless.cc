@@ -70,14 +70,14 @@ std::string ExchangePaged(const KeyDraft& here, const KeyDraft& there, CommandRo
 
 // The run will not count, and what it listed now would have to be listed again under the lock.
 bool IsVoidBeforeLock(const ScriptContext& run) {
-  return run.queries->lacks_lock && !run.queries->wants_lock && !run.wants.empty();
+  return run.queries->lacks_lock && !run.queries->wants_lock && !run.missing_inputs.empty();
 }
 
 // A run that only guesses asks for no lock: it may be in a branch that the real one never takes.
 void NeedAllKeys(ScriptContext& run, uint8_t db) {
   run.queries->rewritten_dbs.insert(db);
-  if (run.queries->lacks_lock && run.guess == nullptr && run.wants.empty())
-    run.wants.queries = run.queries->wants_lock = true;
+  if (run.queries->lacks_lock && run.guess == nullptr && run.missing_inputs.empty())
+    run.missing_inputs.queries = run.queries->wants_lock = true;
 }
 
 }  // namespace
@@ -85,7 +85,7 @@ void NeedAllKeys(ScriptContext& run, uint8_t db) {
 void ScriptRun::RunKeyless(const CommandRow& row, Args args, ReplyWriter& reply) {
   if (RunHere(row, args, reply)) return;
   if (context().queries == nullptr) {
-    context().wants.queries = true;
+    context().missing_inputs.queries = true;
     return reply.Nil();
   }
   const bool is_done = RunOnKeyspace(row, args, reply) ||
@@ -182,7 +182,7 @@ void ScriptRun::AskSession(const CommandRow& row, Args args, ReplyWriter& reply)
   const ScriptQueries::Command command{
       resets_, is_reset, {args.begin(), args.end()}, call_.db, protocol_};
   resets_ += is_reset ? 1 : 0;
-  const bool is_guess = run.guess != nullptr || !run.wants.empty();
+  const bool is_guess = run.guess != nullptr || !run.missing_inputs.empty();
   if (resets_ > 0 && is_guess && !run.queries->replies.contains(command)) return reply.Nil();
   const std::string* answer = run.ReplyTo(command);
   answer == nullptr ? reply.Nil() : reply.Raw(*answer);

@@ -27,7 +27,7 @@ FailureTraits TraitsOf(FailureReason reason) {
     case FailureReason::kTopologyChanging:
     case FailureReason::kContended:
     case FailureReason::kSourceChanging:
-    case FailureReason::kGaveWay:
+    case FailureReason::kNoWaitAbort:
     case FailureReason::kClockAhead:
     case FailureReason::kLacksHistory:
     case FailureReason::kNeedsAllSites:

@@ -27,7 +27,7 @@ enum class FailureReason : uint8_t {
   kTopologyChanging,
   kContended,
   kSourceChanging,  // of a staged copy
-  kGaveWay,         // to another transaction
+  kNoWaitAbort,     // to another transaction
   kClockAhead,
   kDiskFailed,
   kDiskFull,

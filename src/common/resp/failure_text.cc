@@ -45,7 +45,7 @@ std::string ReasonText(const Failure& failure) {
       return "TRYAGAIN the keys change all the time";
     case FailureReason::kSourceChanging:
       return "TRYAGAIN the keys change while the collection is copied";
-    case FailureReason::kGaveWay:
+    case FailureReason::kNoWaitAbort:
       return "TRYAGAIN it has given way";
     case FailureReason::kClockAhead:
       return "TRYAGAIN times are too far ahead";
@@ -63,7 +63,8 @@ std::string ReasonText(const Failure& failure) {
 }
 
 std::string_view OutcomeText(const Failure& failure) {
-  if (failure.reason == FailureReason::kReadTimeout || failure.reason == FailureReason::kGaveWay)
+  if (failure.reason == FailureReason::kReadTimeout ||
+      failure.reason == FailureReason::kNoWaitAbort)
     return {};
   if (failure.reason == FailureReason::kBadAnswer) return "; a write may still take effect";
   return failure.is_unknown() ? "; the write may still take effect" : kNothingWasDone;

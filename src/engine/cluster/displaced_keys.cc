@@ -84,7 +84,7 @@ std::string DisplacedKeys::FindInWork(const Turn& turn) {
     Stripe& stripe = deps_.stripes[index];
     Primary& primary = deps_.primaries[index];
     std::lock_guard lock(stripe.mutex());
-    std::vector<std::string> keys = primary.KeysInWork();
+    std::vector<std::string> keys = primary.KeysInFlight();
     for (const UndecidedGroup& group : stripe.undecided().All()) {
       if (stripe.IsOver(*group)) continue;
       for (const Guarded::Item& item : group->items) keys.push_back(item.key);

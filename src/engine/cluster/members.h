@@ -10,8 +10,8 @@
 // A joining node can also replace a member whose disk was lost, by naming it or by having its
 // address. The members that are up confirm that they cannot reach the old node, and its leases must
 // have expired. The next epoch gives its vnodes to the new node, which is filled afterwards
-// (maintenance/filler.h). Writes continue meanwhile. A node that is given up is replaced in the
-// same way, by a vacancy (topology/vacancy.h).
+// (maintenance/bootstrapper.h). Writes continue meanwhile. A node that is given up is replaced in
+// the same way, by a vacancy (topology/vacancy.h).
 //
 // Colocation patterns change only if no stored key would change its slot (members_colocation.cc). A
 // move can be cancelled, and an operator can force a recovery from a lost majority

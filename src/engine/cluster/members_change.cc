@@ -14,7 +14,7 @@
 // For SWAPDB, clients' commands are drained before step 2, and wait until all members have done
 // step 3.
 //
-// A node that gains vnodes fetches their data (maintenance/filler.h), and then reports to the
+// A node that gains vnodes fetches their data (maintenance/bootstrapper.h), and then reports to the
 // runner. When all have reported, the second epoch is installed in the same way. By then all leases
 // from before the first epoch have expired.
 #include <algorithm>

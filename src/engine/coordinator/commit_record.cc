@@ -69,11 +69,11 @@ void ShowOwnCopy(Stripe& stripe, std::string_view key, const std::string& decisi
 void CommitRecord::Open(uint64_t extra_ms, const Turn& turn) {
   CHECK(!is_open());
   epoch_ = turn.view->dealt_epoch();
-  const uint64_t until_ms = turn.time_ms + parts_.settings.decide_ms + extra_ms;
-  const Dot since{parts_.clock.actor(), kSinceOfQueueing};
+  const uint64_t until_ms = turn.time_ms + deps_.settings.decide_ms + extra_ms;
+  const Dot since{deps_.clock.actor(), kSinceOfQueueing};
   std::string key;
   for (int i = 0, least = INT32_MAX; i < kNamesTriedMax && least > 0; ++i) {
-    const std::string name = NameOfDecision(until_ms, since, parts_.clock.Name(turn.now_ms));
+    const std::string name = NameOfDecision(until_ms, since, deps_.clock.Name(turn.now_ms));
     const int drawback =
         DrawbackOf(LocateKey(turn.topology(), name, kOwnDatabase, &key), *turn.view);
     if (drawback >= least) continue;
@@ -92,7 +92,7 @@ void CommitRecord::Commit(Keys keys, const Job& terms, const Then& then, const T
     const std::set<Peer> replicas = ReplicasOfAll(keys, view);
     for (const Peer peer : view.members()) {
       const bool is_awaited =
-          replicas.contains(peer) && !Sabotaged(parts_.settings.rules.await_share_replicas);
+          replicas.contains(peer) && !Sabotaged(deps_.settings.rules.await_share_replicas);
       if (!view.alive(peer) && !is_awaited) excused.push_back(view.NumberOf(peer));
     }
   }
@@ -104,7 +104,7 @@ void CommitRecord::Write(const std::shared_ptr<const Commands>& decide, bool may
                          const Job& terms, const Then& then, const Turn& turn) {
   CHECK(is_open());
   const auto hear = [this, decide, may_stand, &terms, then](JobResult&& result, const Turn& later) {
-    const Rules& rules = parts_.settings.rules;
+    const Rules& rules = deps_.settings.rules;
     if (const std::optional<std::string> stands = result.Text()) {
       if (SaysDone(*stands) || Sabotaged(rules.heed_decision))
         return then(Result::kCommitted, later);
@@ -116,12 +116,12 @@ void CommitRecord::Write(const std::shared_ptr<const Commands>& decide, bool may
     if ((!may_stand && result.outcome == Outcome::kRefused) || Sabotaged(rules.drop_before_asked))
       return then(Result::kRefused, later);
     // Its primary may have changed. To ask again does no harm: the first decision stands.
-    if (result.outcome == Outcome::kUnknown && parts_.router.timeouts().HasTime(terms, later))
+    if (result.outcome == Outcome::kUnknown && deps_.router.timeouts().HasTime(terms, later))
       return Write(decide, /*may_stand=*/true, terms, then, later);
     key_.clear();
     then(Result::kUnknown, later);
   };
-  parts_.router.Send(terms.Part(decide, hear), {.when_durable = true}, turn);
+  deps_.router.Send(terms.Part(decide, hear), {.when_durable = true}, turn);
 }
 
 // A node that is left out and keeps a share asks for the decision.
@@ -139,7 +139,7 @@ void CommitRecord::Close(Keys keys, bool is_committed, const Turn& turn) {
     if (hop != peer) message = Relayed<Verdict>{view.NumberOf(peer), verdict};
     turn.out->sends.push_back({hop, turn.loop, std::move(message)});
   }
-  parts_.concluder.OnVerdict(verdict, turn);
+  deps_.concluder.OnVerdict(verdict, turn);
   if (!is_committed || keys.size() > kShownAtOnceKeysMax) return;
   std::vector<std::string_view> copies;
   copies.reserve(keys.size());
@@ -149,9 +149,9 @@ void CommitRecord::Close(Keys keys, bool is_committed, const Turn& turn) {
       copies.emplace_back(key);
   }
   const auto show = [&](Stripe& stripe, std::string_view key) {
-    ShowOwnCopy(stripe, key, verdict.decision, parts_.clock.actor());
+    ShowOwnCopy(stripe, key, verdict.decision, deps_.clock.actor());
   };
-  SharePass(parts_.stripes).VisitEach(copies, view, std::identity(), show);
+  SharePass(deps_.stripes).VisitEach(copies, view, std::identity(), show);
 }
 
 }  // namespace kindred

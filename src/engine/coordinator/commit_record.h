@@ -9,7 +9,7 @@
 #include <span>
 #include <string>
 
-#include "coordinator/coordinator_parts.h"
+#include "coordinator/coordinator_deps.h"
 #include "request/job.h"
 
 namespace kindred {
@@ -26,8 +26,8 @@ class CommitRecord {
   using Then = std::function<void(Result, const Turn&)>;
   using Keys = std::span<const std::string>;  // all record keys of the transaction
 
-  // `parts` outlives it.
-  explicit CommitRecord(const CoordinatorParts& parts) : parts_(parts) {}
+  // `deps` outlives it.
+  explicit CommitRecord(const CoordinatorDeps& deps) : deps_(deps) {}
 
   bool is_open() const { return !key_.empty(); }
   const std::string& key() const { return key_; }
@@ -44,7 +44,7 @@ class CommitRecord {
   void Write(const std::shared_ptr<const Commands>& decide, bool may_stand, const Job& terms,
              const Then& then, const Turn& turn);
 
-  const CoordinatorParts& parts_;
+  const CoordinatorDeps& deps_;
   std::string key_;
   uint64_t epoch_ = 0;  // the dealt one, when it was opened
 };

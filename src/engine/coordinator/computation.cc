@@ -31,32 +31,32 @@ std::vector<std::string> FcallOf(const Commands& commands) {
 
 }  // namespace
 
-Computation::Computation(const CoordinatorParts& parts, std::span<const Job> jobs,
+Computation::Computation(const CoordinatorDeps& deps, std::span<const Job> jobs,
                          const GroupKeys& keys, const Turn& turn)
-    : parts_(parts), keys_(keys.all()), view_(parts.cluster.view()), now_ms_(turn.now_ms) {
+    : deps_(deps), keys_(keys.all()), view_(deps.cluster.view()), now_ms_(turn.now_ms) {
   for (const Job& each : jobs) {
     JobRun& run = *runs_.emplace_back(std::make_unique<JobRun>());
     run.commands = each.commands;
     run.needs = each.needs;
     run.client_loop = each.client_loop;
-    run.script.scripts = &parts.scripts;
+    run.script.scripts = &deps.scripts;
     run.script.queries = each.needs->queries.get();
-    run.call = parts.calls.Make(0, &run.lookups, turn);
+    run.call = deps.calls.Make(0, &run.lookups, turn);
     run.call.topology = &view_->topology();
     run.call.is_full = run.call.is_full || each.needs->is_full;
     run.call.script = &run.script;
-    run.call.events = parts.events.ListenTo(&run.events);
+    run.call.events = deps.events.ListenTo(&run.events);
   }
 }
 
 void Computation::Run(const CachedRecords& entries) {
-  SharedDrafts drafts(parts_.settings.rules, runs_.front()->call.now_ms);
+  SharedDrafts drafts(deps_.settings.rules, runs_.front()->call.now_ms);
   for (size_t i = 0; i < entries.size(); ++i) drafts.Add(keys_->keys[i], entries[i]->record);
   RunOn(drafts, true);
 }
 
 void Computation::Run(const std::vector<Record>& records, const Discoverer& discoverer) {
-  SharedDrafts drafts(parts_.settings.rules, runs_.front()->call.now_ms);
+  SharedDrafts drafts(deps_.settings.rules, runs_.front()->call.now_ms);
   for (size_t i = 0; i < records.size(); ++i) drafts.Add(keys_->keys[i], records[i]);
   const auto discover = [&](std::string_view name, uint8_t db) {
     Discovered next{{std::string(name), db}, {}, {}};
@@ -76,13 +76,12 @@ void Computation::Run(const std::vector<Record>& records, const Discoverer& disc
   for (const auto& run : runs_) run->script.is_outline = nullptr;
 }
 
-void Computation::RunBeside(std::vector<Record> records, Waits& waits, Waits::Then then,
-                            const Turn& turn) {
-  is_beside_ = true;
+void Computation::RunOnWorker(std::vector<Record> records, Waits& waits, Waits::Then then,
+                              const Turn& turn) {
+  is_on_worker_ = true;
   if (JobRun& only = *runs_.front(); only.needs->is_slow) {
     CHECK(runs_.size() == 1);
-    running_ =
-        parts_.slow_scripts.Begin(turn.now_ms, !keys_->keys.empty(), FcallOf(*only.commands));
+    running_ = deps_.slow_scripts.Begin(turn.now_ms, !keys_->keys.empty(), FcallOf(*only.commands));
     only.script.stop = &running_->stop;
   }
   auto run = [self = shared_from_this(), records = std::move(records)] { self->Run(records); };
@@ -101,21 +100,22 @@ void Computation::RunOn(SharedDrafts& drafts, bool is_locked) {
   };
   for (job_ = 0; job_ < runs_.size(); ++job_) {
     JobRun* const run = runs_[job_].get();
-    NodePages pages(parts_.calls.pages(), view_->topology(), now_ms_, run->needs->choices, find);
-    if (!is_beside_ && !run->needs->is_long) pages.set_fuel_max(parts_.settings.loop_fuel_max);
+    NodePages pages(deps_.calls.pages(), view_->topology(), now_ms_, run->needs->choices, find);
+    if (!is_on_worker_ && !run->needs->is_long) pages.set_fuel_max(deps_.settings.loop_fuel_max);
     Call call = run->call;
     call.pages = &pages;
     if (!drafts.Run(*run->commands, call, {}, &run->reply) || pages.missed() > 0) is_void_ = true;
     if (pages.is_long()) {
       if (run->commands->MayComeBack()) {
-        run->script.wants.time = true;
+        run->script.missing_inputs.time = true;
       } else {
         run->needs->is_long = has_met_long_ = true;
       }
       continue;
     }
     for (const std::string& key : pages.missed_keys())
-      run->script.wants.keys.push_back({key.substr(kRecordKeyPrefixBytes), FlaggedDbOf(key)});
+      run->script.missing_inputs.keys.push_back(
+          {key.substr(kRecordKeyPrefixBytes), FlaggedDbOf(key)});
     has_met_wrong_page_ = has_met_wrong_page_ || pages.has_met_wrong();
   }
   has_begun_to_write_ = drafts.AnyChanged();
@@ -129,7 +129,7 @@ void Computation::RunOn(SharedDrafts& drafts, bool is_locked) {
   killed.events.clear();
   if (!std::exchange(is_void_, false) && killed.script.queries == nullptr) return;
   // The reply may rest on guesses, or on listings that the kill has cut short.
-  killed.script.wants = {};
+  killed.script.missing_inputs = {};
   killed.script.messages.clear();
   killed.reply = ErrorReply(kScriptKilled, killed.commands->protocol);
 }
@@ -144,15 +144,15 @@ NodePages::Lookup Computation::FindPage(SharedDrafts& drafts, const std::string&
     if (copy != page_copies_->end()) return {&copy->second};
   }
   if (!view_->IsReplica(vnode)) return {};
-  Stripe& stripe = parts_.stripes.OfVnode(vnode);
-  if (is_beside_) {
+  Stripe& stripe = deps_.stripes.OfVnode(vnode);
+  if (is_on_worker_) {
     own_page_ = LoadPage(stripe, record_key);
   } else {
     std::unique_lock lock(stripe.mutex(), std::defer_lock);
     if (!is_locked) lock.lock();
     const CachedRecord* entry = stripe.FindToRead(record_key);
     if (entry == nullptr) return {};
-    own_page_ = parts_.own_copy.WithDoneParts(stripe, *entry).value_or(entry->record);
+    own_page_ = deps_.own_copy.WithDoneParts(stripe, *entry).value_or(entry->record);
   }
   if (page_copies_ != nullptr) page_copies_->emplace(record_key, own_page_);
   return {&own_page_};
@@ -164,7 +164,7 @@ void Computation::TakePages(SharedDrafts& drafts) {
   drafts.ForChangedPages([&](std::string_view key, uint8_t db, const std::string* bytes) {
     if (drafts.discover != nullptr && !drafts.Find(key, db).has_value()) drafts.discover(key, db);
     if (const auto place = drafts.Find(key, db)) return TakePage(bytes, drafts[*place]);
-    runs_.front()->script.wants.keys.push_back({std::string(key), db});
+    runs_.front()->script.missing_inputs.keys.push_back({std::string(key), db});
     is_void_ = true;
   });
 }
@@ -181,7 +181,7 @@ bool Computation::writes() const {
 
 JobResult Computation::End(size_t job, uint64_t after, const Turn& turn) {
   JobRun& run = *runs_[job];
-  parts_.events.OnScriptEnded(run.script, run.client_loop, turn.out);
+  deps_.events.OnScriptEnded(run.script, run.client_loop, turn.out);
   return {Outcome::kDone, after, std::move(run.reply), run.lookups};
 }
 

@@ -1,7 +1,7 @@
 // One run of jobs by their coordinator, back to back on shared drafts, and what comes of it.
 // Nothing is written by that.
 //
-// Of one loop; during RunBeside a worker alone has it.
+// Of one loop; during RunOnWorker a worker alone has it.
 #ifndef KINDRED_COORDINATOR_COMPUTATION_H_
 #define KINDRED_COORDINATOR_COMPUTATION_H_
 
@@ -18,7 +18,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
-#include "coordinator/coordinator_parts.h"
+#include "coordinator/coordinator_deps.h"
 #include "coordinator/group_job.h"
 #include "loop/waits.h"
 #include "request/shared_drafts.h"
@@ -32,16 +32,16 @@ class Computation : public std::enable_shared_from_this<Computation> {
 
   // A key that was not given, and has joined the run.
   struct Discovered {
-    ScriptWants::Key key;
+    MissingInputs::Key key;
     std::string record_key;
     Record record;
   };
   // The record of such a key, if it can join at once.
-  using Discoverer = std::function<std::optional<Record>(size_t job, const ScriptWants::Key& key,
+  using Discoverer = std::function<std::optional<Record>(size_t job, const MissingInputs::Key& key,
                                                          const std::string& record_key)>;
 
   // `keys` are those of all jobs. Their queries outlive it.
-  Computation(const CoordinatorParts& parts, std::span<const Job> jobs, const GroupKeys& keys,
+  Computation(const CoordinatorDeps& deps, std::span<const Job> jobs, const GroupKeys& keys,
               const Turn& turn);
 
   // Pages that are kept from run to run of a read, by record key; they outlive it. One that is
@@ -57,7 +57,7 @@ class Computation : public std::enable_shared_from_this<Computation> {
   void Run(const std::vector<Record>& records, const Discoverer& discoverer = {});
   // The same for jobs that take longer than a loop may be held up. REQUIRES: a slow script is
   // alone.
-  void RunBeside(std::vector<Record> records, Waits& waits, Waits::Then then, const Turn& turn);
+  void RunOnWorker(std::vector<Record> records, Waits& waits, Waits::Then then, const Turn& turn);
 
   // A job is known to be slow or long.
   bool needs_worker() const;
@@ -65,7 +65,9 @@ class Computation : public std::enable_shared_from_this<Computation> {
   bool has_met_long() const { return has_met_long_; }
   // A script has wanted more than it was given; then nothing else of this counts.
   bool is_void() const { return is_void_; }
-  const ScriptWants& wants(size_t job) const { return runs_[job]->script.wants; }
+  const MissingInputs& missing_inputs(size_t job) const {
+    return runs_[job]->script.missing_inputs;
+  }
   // A page that it was given is not the one that its collection names: they were read at different
   // moments.
   bool has_met_wrong_page() const { return has_met_wrong_page_; }
@@ -101,12 +103,12 @@ class Computation : public std::enable_shared_from_this<Computation> {
                              bool is_locked);
   void TakePages(SharedDrafts& drafts);
 
-  const CoordinatorParts& parts_;
+  const CoordinatorDeps& deps_;
   const std::shared_ptr<const Commands> keys_;
   const std::shared_ptr<const ClusterView> view_;
   std::vector<std::unique_ptr<JobRun>> runs_;
   std::shared_ptr<SlowScripts::Running> running_;  // while it runs beside the loop
-  bool is_beside_ = false;
+  bool is_on_worker_ = false;
   bool has_met_long_ = false;
   bool is_void_ = false;
   bool was_killed_ = false;

@@ -33,7 +33,7 @@ UndecidedGroup WithoutDecision(Guarded part) {
 }
 
 // A conclusion that runs out of time becomes one more undecided group, so the next one gets longer.
-Effort EffortOf(const std::vector<UndecidedGroup>& groups) {
+RequestCost CostOf(const std::vector<UndecidedGroup>& groups) {
   size_t keys = 0;
   for (const UndecidedGroup& group : groups) keys += group->items.size();
   return {.written_keys = keys};
@@ -41,7 +41,7 @@ Effort EffortOf(const std::vector<UndecidedGroup>& groups) {
 
 }  // namespace
 
-Concluder::Concluder(const Parts& parts) : parts_(parts) {}
+Concluder::Concluder(const Deps& deps) : deps_(deps) {}
 
 void Concluder::Conclude(std::vector<UndecidedGroup> groups, const Turn& turn) {
   SLOW_CHECK(Stripe::Mutex::IsNoneHeld());
@@ -51,7 +51,7 @@ void Concluder::Conclude(std::vector<UndecidedGroup> groups, const Turn& turn) {
   bool heeds = false;
   for (UndecidedGroup& group : decided) {
     if (group->decision.empty()) continue;
-    const std::optional<bool> done = parts_.decisions.Find(group->decision);
+    const std::optional<bool> done = deps_.decisions.Find(group->decision);
     if (!done.has_value()) return Doubt(std::move(groups), turn);
     if (*done) group = WithoutDecision(*group);
     heeds = true;
@@ -61,10 +61,10 @@ void Concluder::Conclude(std::vector<UndecidedGroup> groups, const Turn& turn) {
   const auto vnode = turn.view->CommonVnode(commands->keys);
   if (!vnode.has_value()) return;
   commands->vnode = *vnode;
-  Stripe& stripe = parts_.stripes.OfVnode(*vnode);
-  Primary& primary = parts_.primaries.OfVnode(*vnode);
+  Stripe& stripe = deps_.stripes.OfVnode(*vnode);
+  Primary& primary = deps_.primaries.OfVnode(*vnode);
   std::lock_guard lock(stripe.mutex());
-  const auto held = parts_.loader.FindAllOrDefer(stripe, commands->keys, [&] {
+  const auto held = deps_.loader.FindAllOrDefer(stripe, commands->keys, [&] {
     const auto waiting = std::make_shared<std::vector<UndecidedGroup>>(groups);
     loading_.push_back(waiting);
     return [this, waiting](const Turn& t) { Conclude(std::exchange(*waiting, {}), t); };
@@ -73,12 +73,12 @@ void Concluder::Conclude(std::vector<UndecidedGroup> groups, const Turn& turn) {
   auto operation = std::make_shared<Operation>();
   operation->job.commands = std::move(commands);
   operation->need = turn.view->ReplicasOf(*vnode).Majority();
-  ExtendDeadline(&operation->deadline_ms, turn, EffortOf(groups));
+  ExtendDeadline(&operation->deadline_ms, turn, CostOf(groups));
   operation->concludes = std::move(decided);
   operation->entries = held->entries();
   // Once a decision is known a majority has to be asked again: it may have gone since.
   for (CachedRecord* entry : operation->entries) {
-    if (heeds && !Sabotaged(parts_.settings.rules.ask_decided)) entry->fresh_since = 0;
+    if (heeds && !Sabotaged(deps_.settings.rules.ask_decided)) entry->fresh_since = 0;
   }
   primary.Conclude(operation, turn);
 }
@@ -89,8 +89,8 @@ bool Concluder::IsUnderWay(const std::vector<UndecidedGroup>& groups, const Turn
   const auto has_them = [&](const auto& each) { return HasGroups(*each.lock(), groups); };
   if (std::ranges::any_of(loading_, has_them)) return true;
   const uint32_t vnode = turn.view->VnodeOfRecordKey(groups.front()->items.front().key);
-  std::lock_guard lock(parts_.stripes.OfVnode(vnode).mutex());
-  return parts_.primaries.OfVnode(vnode).IsConcluding(groups);
+  std::lock_guard lock(deps_.stripes.OfVnode(vnode).mutex());
+  return deps_.primaries.OfVnode(vnode).IsConcluding(groups);
 }
 
 // Who waits for what is not taken here is refused in time.
@@ -100,18 +100,18 @@ void Concluder::Doubt(std::vector<UndecidedGroup> groups, const Turn& turn) {
   };
   if (doubts_.size() >= kDoubtsMax || std::ranges::any_of(doubts_, has_them)) return;
   doubts_.push_back(
-      {std::move(groups), turn.now_ms + parts_.settings.doubt_ms + turn.view->extra_timeout_ms()});
+      {std::move(groups), turn.now_ms + deps_.settings.doubt_ms + turn.view->extra_timeout_ms()});
   tick_doubts_.Want();
 }
 
 void Concluder::Decide(const std::string& decision, const Turn& turn) {
   SLOW_CHECK(Stripe::Mutex::IsNoneHeld());
   if (!SplitRecordKey(decision).has_value()) return;
-  const std::optional<bool> known = parts_.decisions.Find(decision);
-  if (known.has_value() || Sabotaged(parts_.settings.rules.ask_decisions)) {
+  const std::optional<bool> known = deps_.decisions.Find(decision);
+  if (known.has_value() || Sabotaged(deps_.settings.rules.ask_decisions)) {
     return OnVerdict({decision, known.value_or(false)}, turn);
   }
-  if (HasExtraTime(decision, parts_.settings, turn.time_ms)) return;
+  if (HasExtraTime(decision, deps_.settings, turn.time_ms)) return;
   if (!deciding_.insert(decision).second) return;
   // Without an answer whoever is still in doubt asks again.
   const auto hear = [this, decision](JobResult&& result, const Turn& then) {
@@ -120,34 +120,34 @@ void Concluder::Decide(const std::string& decision, const Turn& turn) {
     stands.has_value() ? OnVerdict({decision, SaysDone(*stands)}, then)
                        : OnUnanswered(decision, then);
   };
-  parts_.router.SendOwn(CommandOnRecord(turn.topology(), DecideRow(), decision, "dropped"),
-                        {.when_durable = true}, hear, turn);
+  deps_.router.SendOwn(CommandOnRecord(turn.topology(), DecideRow(), decision, "dropped"),
+                       {.when_durable = true}, hear, turn);
 }
 
 void Concluder::OnUnanswered(const std::string& decision, const Turn& turn) {
   const ClusterView& view = *turn.view;
   const ReplicaSet& replicas = view.ReplicasOf(view.VnodeOfRecordKey(decision));
   if (replicas.IsMajority(view.AliveOf(replicas))) return;
-  for (uint32_t index = 0; index < parts_.stripes.size(); ++index) {
-    std::lock_guard lock(parts_.stripes[index].mutex());
-    parts_.primaries[index].OnInDoubt(decision, turn);
+  for (uint32_t index = 0; index < deps_.stripes.size(); ++index) {
+    std::lock_guard lock(deps_.stripes[index].mutex());
+    deps_.primaries[index].OnInDoubt(decision, turn);
   }
 }
 
 void Concluder::OnVerdict(const Verdict& verdict, const Turn& turn) {
   SLOW_CHECK(Stripe::Mutex::IsNoneHeld());
-  parts_.decisions.Learn(verdict.decision, verdict.done);
+  deps_.decisions.Learn(verdict.decision, verdict.done);
   if (std::ranges::find(verdicts_, verdict.decision, &Verdict::decision) != verdicts_.end()) return;
-  if (!parts_.primaries.OnVerdict(verdict, kShownKeysMax, turn)) verdicts_.push_back(verdict);
+  if (!deps_.primaries.OnVerdict(verdict, kShownKeysMax, turn)) verdicts_.push_back(verdict);
   TickDoubts(turn);
 }
 
 std::set<std::string> Concluder::AwaitedVerdicts() const {
   SLOW_CHECK(Stripe::Mutex::IsNoneHeld());
   std::set<std::string> decisions;
-  for (uint32_t index = 0; index < parts_.stripes.size(); ++index) {
-    std::lock_guard lock(parts_.stripes[index].mutex());
-    parts_.primaries[index].ListPrepared(&decisions);
+  for (uint32_t index = 0; index < deps_.stripes.size(); ++index) {
+    std::lock_guard lock(deps_.stripes[index].mutex());
+    deps_.primaries[index].ListPrepared(&decisions);
   }
   return decisions;
 }
@@ -155,7 +155,7 @@ std::set<std::string> Concluder::AwaitedVerdicts() const {
 void Concluder::AskForDecisions(const std::vector<UndecidedGroup>& groups, const Turn& turn) {
   for (const UndecidedGroup& group : groups) {
     const bool is_known =
-        group->decision.empty() || parts_.decisions.Find(group->decision).has_value();
+        group->decision.empty() || deps_.decisions.Find(group->decision).has_value();
     if (!is_known) turn.out->doubts.push_back({group->decision});
   }
 }
@@ -163,7 +163,7 @@ void Concluder::AskForDecisions(const std::vector<UndecidedGroup>& groups, const
 void Concluder::TickDoubts(const Turn& turn) {
   for (InDoubt& doubt : std::exchange(doubts_, {})) {
     const bool is_open = std::ranges::any_of(doubt.groups, [&](const UndecidedGroup& group) {
-      return !group->decision.empty() && !parts_.decisions.Find(group->decision).has_value();
+      return !group->decision.empty() && !deps_.decisions.Find(group->decision).has_value();
     });
     if (!is_open) {
       Conclude(std::move(doubt.groups), turn);
@@ -171,7 +171,7 @@ void Concluder::TickDoubts(const Turn& turn) {
     }
     if (turn.now_ms >= doubt.ask_ms) {
       AskForDecisions(doubt.groups, turn);
-      doubt.ask_ms = turn.now_ms + parts_.settings.doubt_ms + turn.view->extra_timeout_ms();
+      doubt.ask_ms = turn.now_ms + deps_.settings.doubt_ms + turn.view->extra_timeout_ms();
     }
     doubts_.push_back(std::move(doubt));
     tick_doubts_.Want();
@@ -180,13 +180,13 @@ void Concluder::TickDoubts(const Turn& turn) {
 
 // Of what can still be done parts may come at any moment.
 void Concluder::NoteParts(const std::vector<UndecidedGroup>& kept, const Turn& turn) {
-  const uint64_t decide_ms = parts_.settings.decide_ms;
+  const uint64_t decide_ms = deps_.settings.decide_ms;
   uint64_t from_ms = std::max(turn.time_ms, decide_ms) - decide_ms;
   for (const UndecidedGroup& group : kept) {
     const auto decision = SplitRecordKey(group->decision);
     if (decision.has_value()) from_ms = std::min(from_ms, DecideUntilMs(decision->key));
   }
-  parts_.decisions.TellPartsFrom(turn.loop, from_ms);
+  deps_.decisions.TellPartsFrom(turn.loop, from_ms);
 }
 
 // Only with all of its keys in memory does it show that a group is over. Otherwise one key that is
@@ -196,9 +196,9 @@ void Concluder::DropOrConfirm(const UndecidedGroup& group, const Turn& turn) {
   keys.reserve(group->items.size());
   for (const Guarded::Item& item : group->items) keys.push_back(item.key);
   {
-    Stripe& stripe = parts_.stripes.OfVnode(turn.view->VnodeOfRecordKey(keys.front()));
+    Stripe& stripe = deps_.stripes.OfVnode(turn.view->VnodeOfRecordKey(keys.front()));
     std::lock_guard lock(stripe.mutex());
-    const auto held = parts_.loader.FindAllOrDefer(stripe, keys, [&] {
+    const auto held = deps_.loader.FindAllOrDefer(stripe, keys, [&] {
       return [this, group](const Turn& then) { DropOrConfirm(group, then); };
     });
     if (!held.has_value()) return;
@@ -212,7 +212,7 @@ void Concluder::DropOrConfirm(const UndecidedGroup& group, const Turn& turn) {
   // as many as are closed already doubles the pace with each sweep.
   const size_t wanted = std::clamp(keys.size() - open.size(), kConfirmedKeysMin, kConfirmedKeysMax);
   open.resize(std::min(open.size(), wanted));
-  for (const std::string& key : open) parts_.reader.Confirm(key, turn);
+  for (const std::string& key : open) deps_.reader.Confirm(key, turn);
 }
 
 // The groups that nobody has touched for a while: whoever is the primary of their keys concludes
@@ -223,7 +223,7 @@ void Concluder::OnTick(const Turn& turn) {
   if (turn.now_ms < sweep_groups_ms_) return;
   sweep_groups_ms_ = turn.now_ms + kSweepGroupsMs;
   std::vector<UndecidedGroup> left;
-  parts_.primaries.ForLoop(turn.loop, [&](Stripe& stripe, Primary&) {
+  deps_.primaries.ForLoop(turn.loop, [&](Stripe& stripe, Primary&) {
     for (const UndecidedGroup& group : stripe.undecided().All()) {
       stripe.IsOver(*group) ? stripe.DropGroup(*group) : left.push_back(group);
     }
@@ -232,7 +232,7 @@ void Concluder::OnTick(const Turn& turn) {
   const absl::flat_hash_set<UndecidedGroup> earlier(groups_left_.begin(), groups_left_.end());
   size_t swept = 0;
   for (const UndecidedGroup& group : left) {
-    if (HasExtraTime(group->decision, parts_.settings, turn.time_ms)) continue;
+    if (HasExtraTime(group->decision, deps_.settings, turn.time_ms)) continue;
     if (!earlier.contains(group) || ++swept > kSweptGroupsMax) continue;
     const std::string& key = group->items.front().key;
     if (turn.view->PrimaryOf(turn.view->VnodeOfRecordKey(key)) == kSelf) {

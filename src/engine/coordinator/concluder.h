@@ -29,7 +29,7 @@ namespace kindred {
 class Concluder {
  public:
   // All of them outlive it.
-  struct Parts {
+  struct Deps {
     const Settings& settings;
     Stripes& stripes;
     Primaries& primaries;
@@ -39,7 +39,7 @@ class Concluder {
     Router& router;
     KeyReader& reader;
   };
-  explicit Concluder(const Parts& parts);
+  explicit Concluder(const Deps& deps);
 
   // All of these: REQUIRES: no stripe's lock is held.
 
@@ -71,10 +71,10 @@ class Concluder {
   void DropOrConfirm(const UndecidedGroup& group, const Turn& turn);
   void NoteParts(const std::vector<UndecidedGroup>& kept, const Turn& turn);
 
-  const Parts parts_;
+  const Deps deps_;
   std::vector<InDoubt> doubts_;
   std::vector<std::weak_ptr<std::vector<UndecidedGroup>>> loading_;  // that wait for their records
-  NextTick tick_doubts_{parts_.waits, [this](const Turn& turn) { TickDoubts(turn); }};
+  NextTick tick_doubts_{deps_.waits, [this](const Turn& turn) { TickDoubts(turn); }};
   absl::flat_hash_set<std::string> deciding_;  // decisions that have been asked for
   std::vector<Verdict> verdicts_;  // of large transactions whose parts have not all been shown yet
   uint64_t sweep_groups_ms_ = 0;   // when it is next looked for groups that nobody touches

@@ -5,7 +5,7 @@
 
 #include "base/number.h"
 #include "command/run_command.h"
-#include "coordinator/group_run.h"
+#include "coordinator/compound_executor.h"
 #include "coordinator/local_read_run.h"
 #include "coordinator/script_requests.h"
 #include "coordinator/staged_run.h"
@@ -45,7 +45,7 @@ std::vector<std::string_view> EachKeyOnce(Args args, size_t step) {
 }
 
 // The reply to the reads of a WATCH, if leases cover all its keys.
-std::optional<JobResult> LeasedRecordsOf(const Commands& commands, const CoordinatorParts& parts,
+std::optional<JobResult> LeasedRecordsOf(const Commands& commands, const CoordinatorDeps& deps,
                                          const Turn& turn) {
   const auto is_read = [](const Commands::Command& each) { return each.row == &RecordRow(); };
   if (!commands.multi || !commands.watches.empty() ||
@@ -58,9 +58,9 @@ std::optional<JobResult> LeasedRecordsOf(const Commands& commands, const Coordin
   for (const Commands::Command& each : commands.list) {
     const std::string& key = commands.keys[each.keys.front()];
     const uint32_t vnode = turn.view->VnodeOfRecordKey(key);
-    Stripe& stripe = parts.stripes.OfVnode(vnode);
+    Stripe& stripe = deps.stripes.OfVnode(vnode);
     std::lock_guard lock(stripe.mutex());
-    const CachedRecord* const entry = parts.own_copy.FindLeased(stripe, key, vnode, turn);
+    const CachedRecord* const entry = deps.own_copy.FindLeased(stripe, key, vnode, turn);
     if (entry == nullptr) return {};
     result.after = std::max(result.after, entry->sequence);
     RecordRow().read_record(entry->record, each.args.args(), {}, reply);
@@ -76,8 +76,8 @@ uint64_t KeysChangedBy(std::string_view reply, size_t named) {
 
 }  // namespace
 
-Coordinator::Coordinator(const CoordinatorParts& parts, uint32_t loop) : parts_(parts) {
-  parts_.transactions.Attach(loop, &queued_);
+Coordinator::Coordinator(const CoordinatorDeps& deps, uint32_t loop) : deps_(deps) {
+  deps_.transactions.Attach(loop, &queued_);
 }
 
 Submitted Coordinator::Submit(const Request& request, std::string* reply, const Turn& turn) {
@@ -86,23 +86,23 @@ Submitted Coordinator::Submit(const Request& request, std::string* reply, const 
   const bool is_quick = !StagedRun::IsLargeRestore(*request.row, request.args) &&
                         !NeedsScript(*request.row, request.args) && !ReportsUses(*request.row);
   const KeyRange keys = KeysOf(*request.row, request.args);
-  const bool is_answered = is_quick && parts_.own_copy.Answer(request, keys, reply, &at_once, turn);
+  const bool is_answered = is_quick && deps_.own_copy.Answer(request, keys, reply, &at_once, turn);
   const bool is_miss = is_answered && at_once.lookups.misses == keys.count &&
                        (request.row->flags & kFlagReadonly) != 0;
-  if (!is_miss) parts_.uses.Count({request.row, request.args, request.db}, keys, turn);
+  if (!is_miss) deps_.uses.Count({request.row, request.args, request.db}, keys, turn);
   if (is_answered) return at_once;
   reply->resize(before);
 
-  const uint64_t id = request.id != 0 ? request.id : parts_.ids.Next();
-  if (is_quick && parts_.frames.TryAdd(request, id, turn)) return {.id = id};
-  const Path path = PathOf(request, *turn.view, parts_.cluster.has_left(), parts_.settings.rules);
+  const uint64_t id = request.id != 0 ? request.id : deps_.ids.Next();
+  if (is_quick && deps_.frames.TryAdd(request, id, turn)) return {.id = id};
+  const Path path = PathOf(request, *turn.view, deps_.cluster.has_left(), deps_.settings.rules);
   const auto job = [&] { return NewJob(request, id, path, turn); };
   switch (path) {
     case Path::kReplicas:
-      if (!parts_.read_frames.TryAdd(request, id, turn)) parts_.reader.Read(job(), turn);
+      if (!deps_.read_frames.TryAdd(request, id, turn)) deps_.reader.Read(job(), turn);
       break;
     case Path::kPrimary:
-      parts_.router.Send(job(), {}, turn);
+      deps_.router.Send(job(), {}, turn);
       break;
     case Path::kKeyByKey:
       RunSplit(request, ReplyToClient(id), turn);
@@ -113,11 +113,11 @@ Submitted Coordinator::Submit(const Request& request, std::string* reply, const 
     case Path::kScript:
       return SubmitScript(request, reply, turn);
     case Path::kSite:
-      std::make_shared<LocalReadRun>(parts_, job(), turn)->Run(turn);
+      std::make_shared<LocalReadRun>(deps_, job(), turn)->Run(turn);
       break;
     case Path::kStaged: {
       const Job staged = job();
-      std::make_shared<StagedRun>(parts_, staged.commands, staged)->Begin(turn);
+      std::make_shared<StagedRun>(deps_, staged.commands, staged)->Begin(turn);
       break;
     }
     case Path::kNone:
@@ -141,12 +141,12 @@ Job Coordinator::NewJob(const Request& request, uint64_t id, Path path, const Tu
   Job job{std::move(commands), *request.consistency, request.deadline_ms,
           request.writer,      ReplyToClient(id),    {},
           request.connection};
-  CompleteUseReplies(parts_.uses, &job, turn);
+  CompleteUseReplies(deps_.uses, &job, turn);
   const bool has_many_keys = row.kind == RowKind::kManyKeys;
   if (may_split) SplitIfRefused(&job);
   if ((has_many_keys || is_joined) && (row.flags & kFlagWrite) == 0) job.FailAsRead();
   if (path == Path::kSite || path == Path::kStaged) return job;
-  if (MakesCollection(row)) StagedRun::IfTooLarge(parts_, job.commands, &job);
+  if (MakesCollection(row)) StagedRun::IfTooLarge(deps_, job.commands, &job);
   job.is_plain = !has_many_keys && row.join == Join::kOneKey;
   if (has_many_keys || row.kind == RowKind::kWrite) job.ExplainNoQuorum(*turn.view);
   if (!as_multi) return job;
@@ -160,9 +160,9 @@ Job Coordinator::NewJob(const Request& request, uint64_t id, Path path, const Tu
 
 // What would be refused at once runs by itself, and gets its own error.
 bool Coordinator::MayJoinSegment(const Request& request, const Turn& turn) {
-  const Path path = PathOf(request, *turn.view, parts_.cluster.has_left(), parts_.settings.rules);
+  const Path path = PathOf(request, *turn.view, deps_.cluster.has_left(), deps_.settings.rules);
   return FitsSegment(request, path, *turn.view) &&
-         (request.row->kind != RowKind::kScript || ErrorOfScript(parts_, request, turn).empty());
+         (request.row->kind != RowKind::kScript || ErrorOfScript(deps_, request, turn).empty());
 }
 
 // It may turn out only now that a key has no majority, that the values are too large, or that a
@@ -187,34 +187,34 @@ void Coordinator::SplitIfRefused(Job* job) {
             ? reason == FailureReason::kDiskFull && !whole.commands->AddsData()
             : reason == FailureReason::kDiskFailed || reason == FailureReason::kTopologyChanging;
     const bool splits =
-        is_only_as_one || reason == FailureReason::kGaveWay ||
-        !RunsAsOne(request, KeysOf(*request.row, request.args), *turn.view, parts_.settings.rules);
+        is_only_as_one || reason == FailureReason::kNoWaitAbort ||
+        !RunsAsOne(request, KeysOf(*request.row, request.args), *turn.view, deps_.settings.rules);
     splits ? RunSplit(request, whole.then, turn) : whole.then(std::move(result), turn);
   };
 }
 
 void Coordinator::RunSplit(Request request, Job::Then then, const Turn& turn) {
   std::vector<std::string_view> args;
-  if (request.row->kind == RowKind::kWrite && !Sabotaged(parts_.settings.rules.split_key_once))
+  if (request.row->kind == RowKind::kWrite && !Sabotaged(deps_.settings.rules.split_key_once))
     request.args = args = EachKeyOnce(request.args, request.row->join == Join::kAllOk ? 2 : 1);
   const KeyRange keys = KeysOf(*request.row, request.args);
   const bool has_parts = request.row->kind == RowKind::kWrite && keys.count > 1;
-  const uint64_t tag = has_parts ? parts_.events.TagParts(request.writer) : request.writer;
+  const uint64_t tag = has_parts ? deps_.events.TagParts(request.writer) : request.writer;
   if (std::exchange(request.writer, tag) != tag) {
     then = [this, tag, named = keys.count, reply = std::move(then)](JobResult&& result,
                                                                     const Turn& later) {
-      parts_.events.TellEndOfParts(tag, KeysChangedBy(result.reply, named), later);
+      deps_.events.TellEndOfParts(tag, KeysChangedBy(result.reply, named), later);
       reply(std::move(result), later);
     };
   }
-  const SplitRun::Runners runners{parts_.own_copy, parts_.reader, parts_.frames};
-  std::make_shared<SplitRun>(parts_.store, parts_.waits, runners, request, std::move(then),
+  const SplitRun::Runners runners{deps_.own_copy, deps_.reader, deps_.frames};
+  std::make_shared<SplitRun>(deps_.store, deps_.waits, runners, request, std::move(then),
                              turn.now_ms)
       ->GoOn(turn);
 }
 
 void Coordinator::RunTransaction(const Request& request, uint64_t id, Job job, const Turn& turn) {
-  const auto run = std::make_shared<GroupRun>(parts_, std::move(job));
+  const auto run = std::make_shared<CompoundExecutor>(deps_, std::move(job));
   if ((request.row->flags & kFlagBlocking) != 0) {
     const std::weak_ptr<bool> token = clients_[id] = std::make_shared<bool>();
     run->set_is_abandoned([token] { return token.expired(); });
@@ -224,7 +224,7 @@ void Coordinator::RunTransaction(const Request& request, uint64_t id, Job job, c
 
 Submitted Coordinator::SubmitScript(const Request& request, std::string* reply, const Turn& turn) {
   const bool is_script = request.row->kind == RowKind::kScript;
-  const std::string error = is_script ? ErrorOfScript(parts_, request, turn) : "";
+  const std::string error = is_script ? ErrorOfScript(deps_, request, turn) : "";
   if (!error.empty()) {
     ReplyWriter(reply, request.protocol).Error(error);
     return {.done = true};
@@ -235,18 +235,18 @@ Submitted Coordinator::SubmitScript(const Request& request, std::string* reply, 
 }
 
 Submitted Coordinator::SubmitCompound(const Request& request, const Turn& turn) {
-  const uint64_t id = request.id != 0 ? request.id : parts_.ids.Next();
-  Job job{LocateGroup(parts_, request, id, turn),
+  const uint64_t id = request.id != 0 ? request.id : deps_.ids.Next();
+  Job job{LocateGroup(deps_, request, id, turn),
           *request.consistency,
           request.deadline_ms,
           request.writer,
           ReplyToClient(id),
           request.caller,
           request.connection};
-  CompleteUseReplies(parts_.uses, &job, turn);
+  CompleteUseReplies(deps_.uses, &job, turn);
   for (const Request::Command& each : request.commands)
-    parts_.uses.Count(each, KeysOf(*each.row, each.args), turn);
-  if (std::optional<JobResult> watched = LeasedRecordsOf(*job.commands, parts_, turn)) {
+    deps_.uses.Count(each, KeysOf(*each.row, each.args), turn);
+  if (std::optional<JobResult> watched = LeasedRecordsOf(*job.commands, deps_, turn)) {
     job.then(*std::move(watched), turn);
     return {.id = id};
   }
@@ -259,10 +259,10 @@ Submitted Coordinator::SubmitCompound(const Request& request, const Turn& turn) 
     const uint8_t db = request.commands.front().db;
     const std::string_view words[] = {MoveRow().name, args[1], args[1], "db", args[2]};
     StagedRun::IfTooLarge(
-        parts_, LocateCommand(turn.topology(), {&MoveRow(), words, db}, request.protocol), &job);
+        deps_, LocateCommand(turn.topology(), {&MoveRow(), words, db}, request.protocol), &job);
   }
-  const auto run = std::make_shared<GroupRun>(parts_, std::move(job));
-  run->set_gives_way(request.gives_way);
+  const auto run = std::make_shared<CompoundExecutor>(deps_, std::move(job));
+  run->set_no_wait(request.no_wait);
   run->Run(turn);
   return {.id = id};
 }
@@ -283,19 +283,19 @@ Job::Then Coordinator::ReplyToClient(uint64_t id) {
 // it had joined was on its disk: it is no member yet, and has none of the keys.
 void Coordinator::OnForward(Peer from, LinkId link, const Forward& forward,
                             std::optional<uint64_t> relay_to, const Turn& turn) {
-  parts_.frames.RunFrames(turn);
-  Job::Then answer = parts_.replies.To({from, link, forward.id});
+  deps_.frames.RunFrames(turn);
+  Job::Then answer = deps_.replies.To({from, link, forward.id});
   if (!Serves(from, turn)) {
     answer({.outcome = Outcome::kNotHere, .failure = {.epoch = turn.view->dealt_epoch()}}, turn);
-    return parts_.timings.Probe(from, turn);
+    return deps_.timings.Probe(from, turn);
   }
-  std::optional<Job> job = JobOf(forward, parts_.commands, turn.topology(), turn.now_ms);
+  std::optional<Job> job = JobOf(forward, deps_.commands, turn.topology(), turn.now_ms);
   // What this node names from now on is later than when the commands were sent.
   const uint64_t sent = std::max(forward.once.sent, forward.attempt.since);
   const bool is_understood = job.has_value() &&
                              turn.view->CommonVnode(job->commands->keys).has_value() &&
-                             (sent == 0 || Sabotaged(parts_.settings.rules.hear_requests) ||
-                              parts_.clock.Hear(sent, turn.now_ms));
+                             (sent == 0 || Sabotaged(deps_.settings.rules.hear_requests) ||
+                              deps_.clock.Hear(sent, turn.now_ms));
   if (!is_understood) {
     constexpr std::string_view kError =
         "ERR the forwarded command is not understood, or its time is too far ahead; nothing was "
@@ -311,8 +311,8 @@ void Coordinator::OnForward(Peer from, LinkId link, const Forward& forward,
 // If the frame is not taken, each of its commands gets the answer that it would get by itself.
 void Coordinator::OnForwardFrame(Peer from, LinkId link, const ForwardFrame& frame,
                                  const Turn& turn) {
-  if (RoomNow(parts_.eviction, parts_.stripes) != Eviction::Room::kNone) room_wait_.Reset();
-  if (Serves(from, turn) && parts_.frames.OnFrame(from, link, frame, turn)) return;
+  if (RoomNow(deps_.eviction, deps_.stripes) != Eviction::Room::kNone) room_wait_.Reset();
+  if (Serves(from, turn) && deps_.frames.OnFrame(from, link, frame, turn)) return;
   for (const Message& each : Unframe(frame))
     OnForward(from, link, each.Get<Forward>(), std::nullopt, turn);
 }
@@ -324,9 +324,9 @@ void Coordinator::RunForPeer(Job job, const Turn& turn) {
 
 void Coordinator::Relay(Job job, uint64_t to, const Turn& turn) {
   const std::optional<Peer> peer = turn.view->PeerNumbered(to);
-  if (peer.value_or(kSelf) != kSelf) return parts_.router.RelayForPeer(std::move(job), *peer, turn);
+  if (peer.value_or(kSelf) != kSelf) return deps_.router.RelayForPeer(std::move(job), *peer, turn);
   // Each node takes some time off, so that a read cannot go round for ever.
-  job.deadline_ms -= parts_.settings.request_timeout_ms / 10;
+  job.deadline_ms -= deps_.settings.request_timeout_ms / 10;
   const bool may_read =
       peer.has_value() && IsReadOfOneKey(*job.commands) && job.deadline_ms > turn.now_ms;
   if (!may_read) return job.then({Outcome::kNotHere}, turn);
@@ -334,13 +334,13 @@ void Coordinator::Relay(Job job, uint64_t to, const Turn& turn) {
     job.consistency.read = job.consistency.write;
     job.is_plain = true;
   }
-  parts_.reader.Read(std::move(job), turn);
+  deps_.reader.Read(std::move(job), turn);
 }
 
 bool Coordinator::WaitsForRoom(const Job& job, const Turn& turn) {
   if (!job.commands->AddsData() && !job.commands->HasScripts()) return false;
-  if (RoomNow(parts_.eviction, parts_.stripes) == Eviction::Room::kNone) {
-    return room_wait_.Waits(parts_.eviction, parts_.stripes, /*is_alone=*/false, turn.now_ms);
+  if (RoomNow(deps_.eviction, deps_.stripes) == Eviction::Room::kNone) {
+    return room_wait_.Waits(deps_.eviction, deps_.stripes, /*is_alone=*/false, turn.now_ms);
   }
   room_wait_.Reset();
   return false;
@@ -350,19 +350,19 @@ void Coordinator::RunForward(Job job, const Turn& turn) {
   if (room_wait_.has_refused() && job.commands->AddsData()) {
     return job.then(JobResult::Rejected(kOutOfMemory), turn);
   }
-  parts_.router.RunForPeer(std::move(job), turn);
+  deps_.router.RunForPeer(std::move(job), turn);
 }
 
 bool Coordinator::Serves(Peer peer, const Turn& turn) const {
   // A node that has just started may have a wrong clock, and would take keys for expired.
-  if (!parts_.clock.knows_time() && !Sabotaged(parts_.settings.rules.share_time)) return false;
+  if (!deps_.clock.knows_time() && !Sabotaged(deps_.settings.rules.share_time)) return false;
   if (turn.view->IsMember(peer)) return true;
   const auto found = leaving_ms_.find(peer);
   return found != leaving_ms_.end() && turn.now_ms < found->second + kLeftServedMs;
 }
 
 void Coordinator::OnTick(const Turn& turn) {
-  parts_.transactions.OnTick(turn);
+  deps_.transactions.OnTick(turn);
   for (; !for_room_.empty() && !WaitsForRoom(for_room_.front(), turn); for_room_.pop_front()) {
     RunForward(std::move(for_room_.front()), turn);
   }

@@ -13,7 +13,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
-#include "coordinator/coordinator_parts.h"
+#include "coordinator/coordinator_deps.h"
 #include "coordinator/group_queue.h"
 #include "coordinator/path.h"
 #include "coordinator/transaction_starter.h"
@@ -25,7 +25,7 @@ namespace kindred {
 
 class Coordinator {
  public:
-  Coordinator(const CoordinatorParts& parts, uint32_t loop);
+  Coordinator(const CoordinatorDeps& deps, uint32_t loop);
 
   // See Node::Submit; the command is on keys.
   Submitted Submit(const Request& request, std::string* reply, const Turn& turn);
@@ -35,8 +35,8 @@ class Coordinator {
   bool MayJoinSegment(const Request& request, const Turn& turn);
   // Also those whose clients have gone, as they may still write.
   size_t client_requests() const {
-    return clients_.size() + abandoned_.size() + parts_.frames.client_requests() +
-           parts_.read_frames.client_requests();
+    return clients_.size() + abandoned_.size() + deps_.frames.client_requests() +
+           deps_.read_frames.client_requests();
   }
   void Abandon(uint64_t id);
 
@@ -63,9 +63,9 @@ class Coordinator {
   void RunForward(Job job, const Turn& turn);
   bool Serves(Peer peer, const Turn& turn) const;
 
-  const CoordinatorParts parts_;
+  const CoordinatorDeps deps_;
 
-  TransactionStarter starter_{parts_};
+  TransactionStarter starter_{deps_};
   GroupQueue::OfLoop queued_{
       [this](std::vector<Job> jobs, const Turn& turn) { starter_.Start(std::move(jobs), turn); }};
   RoomWait room_wait_;

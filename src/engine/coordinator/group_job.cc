@@ -59,11 +59,11 @@ GroupKeys::GroupKeys(std::span<const Job> jobs, const Topology& topology) {
     for (const std::string& record_key : each.commands->keys) AddRecordKey(record_key);
   }
   for (const Job& each : jobs) {
-    for (const ScriptWants::Key& key : each.needs->keys) Add(key, topology);
+    for (const MissingInputs::Key& key : each.needs->keys) Add(key, topology);
   }
 }
 
-void GroupKeys::Add(const ScriptWants::Key& key, const Topology& topology) {
+void GroupKeys::Add(const MissingInputs::Key& key, const Topology& topology) {
   std::string record_key;
   LocateKey(topology, key.name, key.db, &record_key);
   AddRecordKey(record_key);
@@ -80,13 +80,13 @@ std::optional<size_t> GroupKeys::Find(std::string_view record_key) {
   return found == places_.end() ? std::nullopt : std::optional(found->second);
 }
 
-void ScriptNeeds::AddKeys(std::span<const ScriptWants::Key> more) {
-  for (const ScriptWants::Key& key : more) {
+void ScriptNeeds::AddKeys(std::span<const MissingInputs::Key> more) {
+  for (const MissingInputs::Key& key : more) {
     if (keys.insert(key).second) key_bytes += key.name.size();
   }
 }
 
-void ScriptNeeds::DropKey(const ScriptWants::Key& key) {
+void ScriptNeeds::DropKey(const MissingInputs::Key& key) {
   key_bytes -= keys.erase(key) * key.name.size();
 }
 

@@ -23,20 +23,20 @@
 namespace kindred {
 
 struct ScriptNeeds {
-  absl::btree_set<ScriptWants::Key> keys;  // that the commands have not declared
+  absl::btree_set<MissingInputs::Key> keys;  // that the commands have not declared
   size_t key_bytes = 0;
   bool is_slow = false;       // they take longer than a loop may be held up
   bool is_long = false;       // the same of commands without scripts (request/long_run.h)
   bool stays_locked = false;  // a LockedRun has found their keys changed behind a worker
   std::shared_ptr<ScriptQueries> queries;  // null: they have asked none
-  bool gives_way = false;                  // see Request
+  bool no_wait = false;                    // see Request
   bool is_full = false;                    // the primary of a key that they write is at maxmemory
   RunChoices choices;
   // Null unless they have the global lock: see GlobalLock::HeldUntil.
   std::shared_ptr<const std::atomic<uint64_t>> locked_until_ms;
 
-  void AddKeys(std::span<const ScriptWants::Key> more);
-  void DropKey(const ScriptWants::Key& key);
+  void AddKeys(std::span<const MissingInputs::Key> more);
+  void DropKey(const MissingInputs::Key& key);
 };
 
 // The keys that it has declared, and those that its scripts have asked for.
@@ -72,7 +72,7 @@ class GroupKeys {
  public:
   GroupKeys(std::span<const Job> jobs, const Topology& topology);
 
-  void Add(const ScriptWants::Key& key, const Topology& topology);
+  void Add(const MissingInputs::Key& key, const Topology& topology);
   std::optional<size_t> Find(std::string_view record_key);
 
   size_t size() const { return all_->keys.size(); }

@@ -13,9 +13,9 @@
 
 namespace kindred {
 
-KeyDiscovery::KeyDiscovery(const CoordinatorParts& parts, const Job& job,
+KeyDiscovery::KeyDiscovery(const CoordinatorDeps& deps, const Job& job,
                            std::shared_ptr<ScriptQueries> queries, bool checks_own, Then then)
-    : parts_(parts),
+    : deps_(deps),
       job_(job.Part(job.commands, nullptr)),
       queries_(std::move(queries)),
       checks_own_(checks_own),
@@ -24,27 +24,27 @@ KeyDiscovery::KeyDiscovery(const CoordinatorParts& parts, const Job& job,
 }
 
 void KeyDiscovery::Run(const Turn& turn) {
-  if (running_ == nullptr) running_ = parts_.slow_scripts.Begin(turn.now_ms, true, {});
-  view_ = parts_.cluster.view();
+  if (running_ == nullptr) running_ = deps_.slow_scripts.Begin(turn.now_ms, true, {});
+  view_ = deps_.cluster.view();
   unchecked_.clear();
-  auto run = [self = shared_from_this(), call = parts_.calls.Make(0, nullptr, turn)] {
+  auto run = [self = shared_from_this(), call = deps_.calls.Make(0, nullptr, turn)] {
     self->DryRun(call);
   };
   auto end = [self = shared_from_this()](const Turn& then) { self->OnDryRun(then); };
-  parts_.waits.UntilComputed(std::move(run), std::move(end), turn);
+  deps_.waits.UntilComputed(std::move(run), std::move(end), turn);
 }
 
 // Unlike a real run it goes on to the next command when a script lacks something.
 void KeyDiscovery::DryRun(Call call) {
   ScriptContext context;
-  context.scripts = &parts_.scripts;
+  context.scripts = &deps_.scripts;
   context.stop = &running_->stop;
   context.queries = queries_.get();
   context.guess = [this](std::string_view key, uint8_t db) { return &RecordOf(key, db); };
   call.topology = &view_->topology();
   call.script = &context;
   RunChoices choices;
-  NodePages pages(parts_.calls.pages(), view_->topology(), call.now_ms, choices,
+  NodePages pages(deps_.calls.pages(), view_->topology(), call.now_ms, choices,
                   [this](const std::string& record_key, uint32_t) {
                     const RecordKeyFields key = *SplitRecordKey(record_key);
                     return NodePages::Lookup{&RecordOf(key.key, key.db), true};
@@ -56,7 +56,7 @@ void KeyDiscovery::DryRun(Call call) {
     const auto key = SplitRecordKey(record_key);
     drafts.push_back(context.Guess(key->key, key->db, call.now_ms).draft);
   }
-  wants_.clear();
+  missing_inputs_.clear();
   for (size_t i = 0; i < commands.list.size(); ++i) {
     const Commands::Command& command = commands.list[i];
     std::vector<Draft*> keys;
@@ -65,8 +65,9 @@ void KeyDiscovery::DryRun(Call call) {
     ReplyWriter reply(&unused, commands.protocol, commands.reply_bytes_max);
     call.db = command.db;
     RunCommand(*command.row, command.args.args(), keys, call, reply);
-    ScriptWants wants = std::exchange(context.wants, {});
-    if (!wants.keys.empty()) wants_.push_back({.command = i, .keys = std::move(wants.keys)});
+    MissingInputs missing_inputs = std::exchange(context.missing_inputs, {});
+    if (!missing_inputs.keys.empty())
+      missing_inputs_.push_back({.command = i, .keys = std::move(missing_inputs.keys)});
   }
 }
 
@@ -84,17 +85,17 @@ const Record& KeyDiscovery::RecordOf(std::string_view key, uint8_t db) {
 }
 
 Record KeyDiscovery::OwnCopyOf(const std::string& record_key, uint32_t vnode) {
-  Stripe& stripe = parts_.stripes.OfVnode(vnode);
+  Stripe& stripe = deps_.stripes.OfVnode(vnode);
   {
     std::lock_guard lock(stripe.mutex());
     if (const CachedRecord* entry = stripe.Find(record_key)) return stripe.Latest(*entry);
   }
   std::string bytes;
   Record record;
-  if (parts_.store.Load(Column::kRecords, record_key, &bytes) != Found::kFound) return {};
+  if (deps_.store.Load(Column::kRecords, record_key, &bytes) != Found::kFound) return {};
   ByteReader in(WithoutHeader(bytes));
   if (!Record::Decode(in, &record)) return {};  // the real run meets the damage
-  return DropUpTo(std::move(record), parts_.flushes.flushed(DbOf(record_key)));
+  return DropUpTo(std::move(record), deps_.flushes.flushed(DbOf(record_key)));
 }
 
 void KeyDiscovery::OnDryRun(const Turn& turn) {
@@ -108,17 +109,17 @@ void KeyDiscovery::OnDryRun(const Turn& turn) {
   const auto go_on = [self = shared_from_this()](JobResult&& result, const Turn& then) {
     result.failure ? self->End(std::move(result), then) : self->ReadUnchecked(then);
   };
-  std::make_shared<QueryRun>(parts_, job_, queries_, go_on)->Run(turn);
+  std::make_shared<QueryRun>(deps_, job_, queries_, go_on)->Run(turn);
 }
 
 void KeyDiscovery::ReadUnchecked(const Turn& turn) {
   const RecordFetch fetch{.record_keys = unchecked_,
-                          .each = Effort(),
+                          .each = RequestCost(),
                           .bytes_max = checks_own_ ? SIZE_MAX : kScriptValueBytesMax - bytes_};
   const auto hear = [self = shared_from_this()](FetchedRecords&& fetched, const Turn& then) {
     self->OnRead(std::move(fetched), then);
   };
-  FetchRecords(parts_, job_, fetch, hear, turn);
+  FetchRecords(deps_, job_, fetch, hear, turn);
 }
 
 void KeyDiscovery::OnRead(FetchedRecords&& fetched, const Turn& turn) {
@@ -136,7 +137,7 @@ void KeyDiscovery::OnRead(FetchedRecords&& fetched, const Turn& turn) {
 void KeyDiscovery::End(JobResult&& result, const Turn& turn) {
   running_.reset();
   records_.clear();
-  then_(std::move(result), std::move(wants_), turn);
+  then_(std::move(result), std::move(missing_inputs_), turn);
 }
 
 }  // namespace kindred

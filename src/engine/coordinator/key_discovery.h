@@ -21,7 +21,7 @@
 #include <vector>
 
 #include "absl/container/node_hash_map.h"
-#include "coordinator/coordinator_parts.h"
+#include "coordinator/coordinator_deps.h"
 #include "coordinator/record_fetch.h"
 #include "request/job.h"
 #include "routing/router.h"
@@ -32,12 +32,13 @@ namespace kindred {
 
 class KeyDiscovery : public std::enable_shared_from_this<KeyDiscovery> {
  public:
-  // Unless `result` is a refusal, `wants` has the keys that each script lacks.
-  using Then = std::function<void(JobResult&& result, std::vector<ScriptWants> wants, const Turn&)>;
+  // Unless `result` is a refusal, `missing_inputs` has the keys that each script lacks.
+  using Then = std::function<void(JobResult&& result, std::vector<MissingInputs> missing_inputs,
+                                  const Turn&)>;
 
   // `checks_own`: the own copy may be out of date, so its keys are read from their primaries, too.
-  KeyDiscovery(const CoordinatorParts& parts, const Job& job,
-               std::shared_ptr<ScriptQueries> queries, bool checks_own, Then then);
+  KeyDiscovery(const CoordinatorDeps& deps, const Job& job, std::shared_ptr<ScriptQueries> queries,
+               bool checks_own, Then then);
 
   void Run(const Turn& turn);
 
@@ -52,7 +53,7 @@ class KeyDiscovery : public std::enable_shared_from_this<KeyDiscovery> {
   void OnRead(FetchedRecords&& fetched, const Turn& turn);
   void End(JobResult&& result, const Turn& turn);
 
-  const CoordinatorParts& parts_;
+  const CoordinatorDeps& deps_;
   Job job_;
   const std::shared_ptr<ScriptQueries> queries_;
   const bool checks_own_;
@@ -62,7 +63,7 @@ class KeyDiscovery : public std::enable_shared_from_this<KeyDiscovery> {
 
   absl::node_hash_map<std::string, Record> records_;  // by record key
   size_t bytes_ = 0;                                  // of their values
-  std::vector<ScriptWants> wants_;                    // of the last dry run
+  std::vector<MissingInputs> missing_inputs_;         // of the last dry run
   std::vector<std::string> unchecked_;                // record keys that are to be read
 };
 

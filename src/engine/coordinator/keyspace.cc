@@ -32,7 +32,7 @@ bool MajorityEverywhere(const std::set<Peer>& peers, const ClusterView& view) {
 
 }  // namespace
 
-Keyspace::Keyspace(const Parts& parts, uint64_t seed) : parts_(parts), random_(seed) {}
+Keyspace::Keyspace(const Deps& deps, uint64_t seed) : deps_(deps), random_(seed) {}
 
 bool Keyspace::Runs(const CommandRow& row) {
   constexpr std::string_view kNames[] = {"scan",    "clusterscan", "cluster|getkeysinslot",
@@ -53,7 +53,7 @@ Submitted Keyspace::Submit(const Request& request, const Turn& turn, Then then) 
   job.begun_ms = turn.now_ms;
   job.cluster_face = request.cluster_face;
   job.extra_vnodes = request.extra_vnodes;
-  job.lists_doubtful = request.lists_doubtful && !Sabotaged(parts_.settings.rules.list_doubtful);
+  job.lists_doubtful = request.lists_doubtful && !Sabotaged(deps_.settings.rules.list_doubtful);
   job.step_ms = request.deadline_ms - std::min(request.deadline_ms, turn.now_ms);
   const std::string_view name = request.row->name;
   if (name == "dbsize") {
@@ -118,7 +118,7 @@ void Keyspace::OnLinkDown(Peer peer, const Turn& turn) {
 
 void Keyspace::OnTick(const Turn& turn) {
   if (!asked_counts_.empty()) TickCounts(turn);
-  const uint64_t over_ms = turn.now_ms - parts_.timeout_extension.MoreMs(turn.now_ms);
+  const uint64_t over_ms = turn.now_ms - deps_.timeout_extension.MoreMs(turn.now_ms);
   ForJobs([&](Job& job) {
     if (job.deadline_ms <= over_ms) return OnDeadline(job, turn);
     if (job.what == Job::What::kFlush) GoOnWithFlush(job, turn);
@@ -133,10 +133,10 @@ void Keyspace::OnDeadline(Job& job, const Turn& turn) {
     return is_alive(peer) && (job.what != Job::What::kFlush || !turn.view->refuses_writes(peer));
   });
   const bool asks_others = !waits && job.what != Job::What::kFlush && job.timeouts == 0;
-  if (!job.is_of_client || parts_.disk.failed() || !(waits || asks_others) ||
-      ++job.timeouts == parts_.settings.request_timeouts_max)
+  if (!job.is_of_client || deps_.disk.failed() || !(waits || asks_others) ||
+      ++job.timeouts == deps_.settings.request_timeouts_max)
     return Fail(job, turn);
-  job.deadline_ms = turn.now_ms + (waits ? job.step_ms : parts_.settings.hedge_ms_max);
+  job.deadline_ms = turn.now_ms + (waits ? job.step_ms : deps_.settings.hedge_ms_max);
   if (asks_others) return Begin(job, turn);
   if (job.what != Job::What::kFlush) return;
   const Flush flush = FlushOf(job, *turn.view);
@@ -188,14 +188,14 @@ void Keyspace::Count(Job& job, const Turn& turn) {
 }
 
 void Keyspace::OnCountAsk(LinkId link, const CountAsk& ask, const Turn& turn) {
-  AskedCount asked{link, ask, {}, turn.DeadlineMs(parts_.settings.doubt_ms)};
-  if (!Sabotaged(parts_.settings.rules.count_after_verdicts))
-    asked.decisions = parts_.concluder.AwaitedVerdicts();
+  AskedCount asked{link, ask, {}, turn.DeadlineMs(deps_.settings.doubt_ms)};
+  if (!Sabotaged(deps_.settings.rules.count_after_verdicts))
+    asked.decisions = deps_.concluder.AwaitedVerdicts();
   CountOrWait(std::move(asked), turn);
 }
 
 void Keyspace::TickCounts(const Turn& turn) {
-  const std::set<std::string> awaited = parts_.concluder.AwaitedVerdicts();
+  const std::set<std::string> awaited = deps_.concluder.AwaitedVerdicts();
   for (AskedCount& asked : std::exchange(asked_counts_, {})) {
     std::erase_if(asked.decisions,
                   [&](const std::string& each) { return !awaited.contains(each); });
@@ -205,11 +205,11 @@ void Keyspace::TickCounts(const Turn& turn) {
 
 void Keyspace::CountOrWait(AskedCount asked, const Turn& turn) {
   const bool awaits_verdict = !asked.decisions.empty() && turn.now_ms < asked.until_ms;
-  if (awaits_verdict || parts_.concluder.is_showing_transaction())
+  if (awaits_verdict || deps_.concluder.is_showing_transaction())
     return asked_counts_.push_back(std::move(asked));
   const CountAsk& ask = asked.ask;
   CountTell tell{ask.id, {}};
-  for (const Counts::Number& number : parts_.stripes.CountKeys(turn.topology(), ask.vnodes)) {
+  for (const Counts::Number& number : deps_.stripes.CountKeys(turn.topology(), ask.vnodes)) {
     tell.by_db.push_back({number.keys, number.with_expiry, static_cast<uint64_t>(number.untimed),
                           number.MeanExpiryMs()});
   }
@@ -230,14 +230,14 @@ void Keyspace::OnCountTell(Peer from, const CountTell& tell, const Turn& turn) {
 
 void Keyspace::StartFlush(Job& job, const Turn& turn) {
   if (turn.view->is_alone()) {
-    job.after = parts_.flushes.Flush(job.dbs, std::nullopt, turn.now_ms).after;
-    parts_.events.ForgetCopies(turn);
+    job.after = deps_.flushes.Flush(job.dbs, std::nullopt, turn.now_ms).after;
+    deps_.events.ForgetCopies(turn);
     job.Reply().Simple("OK");
     return Finish(job, turn);
   }
   if (turn.view->peer_version() >= kVersionOfHolds)
-    job.hold = Hash64(std::to_string(parts_.clock.Name(turn.now_ms)), parts_.clock.actor()) | 1;
-  if (parts_.settings.lease_ms == 0) {
+    job.hold = Hash64(std::to_string(deps_.clock.Name(turn.now_ms)), deps_.clock.actor()) | 1;
+  if (deps_.settings.lease_ms == 0) {
     job.round = job.hold != 0 ? Job::Round::kHold : Job::Round::kInstall;
   } else if (turn.topology().HasSites()) {
     job.step_ms += kFarLeasesEndMs;
@@ -254,7 +254,7 @@ void Keyspace::TellFlush(Job& job, const Turn& turn) {
   if (!MajorityEverywhere(job.open, *turn.view)) return Fail(job, turn);
   if (job.round == Job::Round::kInstall) {
     const uint64_t time = FlushTime(job, turn);
-    if (!parts_.clock.MayHear(time, turn.now_ms)) {
+    if (!deps_.clock.MayHear(time, turn.now_ms)) {
       // Nobody would believe it, and this node's own clock would stay below it.
       if (job.flush_time != 0) return Fail(job, turn);
       return Refuse(job, {FailureReason::kClockAhead}, turn);
@@ -285,10 +285,10 @@ Flush Keyspace::FlushOf(const Job& job, const ClusterView& view) {
 // A node without a hold must hear of the watermark before any later time, or the flush has to be
 // repeated. So it then travels on the links of all loops.
 void Keyspace::SendFlush(const Flush& flush, const std::set<Peer>& to, const Turn& turn) const {
-  const uint32_t lanes = flush.time != 0 && flush.hold == 0 ? parts_.settings.loops : 1;
+  const uint32_t lanes = flush.time != 0 && flush.hold == 0 ? deps_.settings.loops : 1;
   for (Peer peer : to) {
     for (uint32_t lane = 0; lane < lanes && peer != kSelf && turn.view->link_up(peer); ++lane)
-      turn.out->sends.push_back({peer, (turn.loop + lane) % parts_.settings.loops, flush});
+      turn.out->sends.push_back({peer, (turn.loop + lane) % deps_.settings.loops, flush});
   }
 }
 
@@ -302,14 +302,14 @@ void Keyspace::EndHold(const Job& job, const Turn& turn) {
 
 // Heartbeats spread the watermark of a coordinator that has died before the holds lapse.
 uint64_t Keyspace::HoldMs(const Turn& turn) const {
-  return kHoldHeartbeats * parts_.settings.heartbeat_ms + turn.view->extra_timeout_ms();
+  return kHoldHeartbeats * deps_.settings.heartbeat_ms + turn.view->extra_timeout_ms();
 }
 
 // Ahead of the cluster's time, which everybody's clock follows, and a little of what was named and
 // heard: were it more, flushes that follow each other at once would drive the clocks further and
 // further ahead, until nobody believes them.
 uint64_t Keyspace::FlushTime(const Job& job, const Turn& turn) {
-  const uint64_t next = parts_.clock.Peek(turn.now_ms);
+  const uint64_t next = deps_.clock.Peek(turn.now_ms);
   const uint64_t away_ms = turn.view->longest_round_trip_ms();
   if (job.late_times > 0) return next + TimeOfMs(away_ms + (kFlushRoomMs << (2 * job.late_times)));
   return std::max(next + TimeOfMs(1), TimeOfMs(turn.time_ms + away_ms + kFlushRoomMs));
@@ -319,26 +319,26 @@ uint64_t Keyspace::BeginHold(const Flush& flush, const Turn& turn) {
   DatabaseHolds::Hold hold{flush.dbs, turn.arrived_ms + HoldMs(turn)};
   for (const uint64_t number : flush.absent) {
     const std::optional<Peer> peer = turn.view->PeerNumbered(number);
-    if (peer.has_value() && !Sabotaged(parts_.settings.rules.refuse_absent))
+    if (peer.has_value() && !Sabotaged(deps_.settings.rules.refuse_absent))
       hold.absent.push_back(*peer);
   }
-  return parts_.flushes.Hold(flush.hold, std::move(hold));
+  return deps_.flushes.Hold(flush.hold, std::move(hold));
 }
 
 void Keyspace::OnFlush(LinkId link, const Flush& flush, const Turn& turn) {
-  const uint64_t suspended_ms = parts_.settings.request_timeout_ms + kSuspendedAfterMs +
+  const uint64_t suspended_ms = deps_.settings.request_timeout_ms + kSuspendedAfterMs +
                                 (turn.topology().HasSites() ? kSuspendedForSitesMs : 0);
-  parts_.leases.Suspend(turn.steady_us + suspended_ms * 1000);
-  const bool may = link == kOwnJob || ((flush.begins_hold || !parts_.disk.failed()) &&
-                                       parts_.clock.MayHear(flush.time, turn.now_ms));
+  deps_.leases.Suspend(turn.steady_us + suspended_ms * 1000);
+  const bool may = link == kOwnJob || ((flush.begins_hold || !deps_.disk.failed()) &&
+                                       deps_.clock.MayHear(flush.time, turn.now_ms));
   FlushWatermarks::FlushedUpTo here;
   if (flush.begins_hold) {
     here.clock = BeginHold(flush, turn);
   } else {
-    if (may && flush.time != 0) here = parts_.flushes.Flush(flush.dbs, flush.time, turn.now_ms);
-    parts_.flushes.holds().End(flush.hold);
+    if (may && flush.time != 0) here = deps_.flushes.Flush(flush.dbs, flush.time, turn.now_ms);
+    deps_.flushes.holds().End(flush.hold);
   }
-  if (here.has_risen) parts_.events.ForgetCopies(turn);
+  if (here.has_risen) deps_.events.ForgetCopies(turn);
   if (!may || flush.id == 0) return;
   if (link == kOwnJob) return OnFlushed(kSelf, {flush.id, here.clock}, turn);
   turn.out->answers.push_back({link, here.after, Flushed{flush.id, here.clock}});
@@ -347,14 +347,14 @@ void Keyspace::OnFlush(LinkId link, const Flush& flush, const Turn& turn) {
 void Keyspace::OnFlushed(Peer from, const Flushed& flushed, const Turn& turn) {
   Job* job = TakeAnswer(from, flushed.id);
   if (job == nullptr) return;
-  if (from == kSelf) job->after = parts_.store.last_sequence();
+  if (from == kSelf) job->after = deps_.store.last_sequence();
   job->answered.insert(from);
   uint64_t& latest = job->absent.contains(from) ? job->latest_of_absent : job->latest;
   latest = std::max(latest, flushed.clock);
   const bool has_far_leases =
-      turn.topology().HasSites() && !Sabotaged(parts_.settings.rules.far_leases);
+      turn.topology().HasSites() && !Sabotaged(deps_.settings.rules.far_leases);
   job->leases_end_us = turn.steady_us + Leases::AllEndedMs(has_far_leases) * 1000;
-  parts_.clock.Hear(flushed.clock, turn.now_ms);
+  deps_.clock.Hear(flushed.clock, turn.now_ms);
   GoOnWithFlush(*job, turn);
 }
 
@@ -390,7 +390,7 @@ void Keyspace::GoOnWithInstall(Job& job, const Turn& turn) {
   if (job.open.contains(kSelf)) return OnFlush(kOwnJob, FlushOf(job, *turn.view), turn);
   const auto is_alive = [&](Peer peer) { return turn.view->alive(peer); };
   if (std::ranges::any_of(job.open, is_alive) || !MajorityEverywhere(job.answered, *turn.view)) {
-    if (turn.now_ms < job.told_ms + parts_.settings.heartbeat_ms) return;
+    if (turn.now_ms < job.told_ms + deps_.settings.heartbeat_ms) return;
     job.told_ms = turn.now_ms;  // a link may have broken, and be up again
     return SendFlush(FlushOf(job, *turn.view), job.open, turn);
   }
@@ -399,7 +399,7 @@ void Keyspace::GoOnWithInstall(Job& job, const Turn& turn) {
   for (Peer peer : job.absent) held.erase(peer);
   if (!MajorityEverywhere(held, *turn.view))
     job.latest = std::max(job.latest, job.latest_of_absent);
-  if (job.latest <= job.flush_time || Sabotaged(parts_.settings.rules.repeat_lapsed)) {
+  if (job.latest <= job.flush_time || Sabotaged(deps_.settings.rules.repeat_lapsed)) {
     job.Reply().Simple("OK");
     return Finish(job, turn);
   }

@@ -50,7 +50,7 @@ class OwnCopy;
 class Keyspace {
  public:
   // All of them outlive it.
-  struct Parts {
+  struct Deps {
     const Settings& settings;
     Store& store;
     Stripes& stripes;
@@ -64,7 +64,7 @@ class Keyspace {
     Concluder& concluder;
     OwnCopy& own_copy;
   };
-  Keyspace(const Parts& parts, uint64_t seed);
+  Keyspace(const Deps& deps, uint64_t seed);
 
   static bool Runs(const CommandRow& row);
   bool idle() const { return jobs_.empty(); }
@@ -208,7 +208,7 @@ class Keyspace {
   std::string TakeKeys(Job& job, const Turn& turn);
   void FinishScan(Job& job, const Turn& turn);
 
-  const Parts parts_;
+  const Deps deps_;
   Random random_;
   uint64_t last_number_ = 0;
   std::map<uint64_t, Job> jobs_;

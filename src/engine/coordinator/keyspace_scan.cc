@@ -117,7 +117,7 @@ bool Keyspace::ReadArguments(const Request& request, Job* job) {
   const std::string_view name = request.row->name;
   job->end = PositionOf(CursorAt(kSlots));
   job->is_local = request.consistency != nullptr && request.consistency->read.IsLocalQuorum() &&
-                  !Sabotaged(parts_.settings.rules.local_many_keys);
+                  !Sabotaged(deps_.settings.rules.local_many_keys);
   if (request.consistency != nullptr && !request.consistency->read.IsLocalQuorum())
     job->level = request.consistency->read;
   ScanOptions options;
@@ -173,7 +173,7 @@ bool Keyspace::PickLeasedRange(Job& job, const Turn& turn) const {
   uint32_t end = first;
   for (; end < end_max; ++end) {
     if (!job.Includes(end, *turn.view)) continue;
-    if (!parts_.own_copy.IsLeasedWhole(end, turn)) break;
+    if (!deps_.own_copy.IsLeasedWhole(end, turn)) break;
     AddVnode(end, vnodes, &bits);
   }
   // A scan that has been widened would gain nothing by a short range.
@@ -256,8 +256,8 @@ void Keyspace::OnScanAsk(LinkId link, ScanAsk ask, const Turn& turn) {
   // Before the page is read: a group that is shown in between is then in one of the two.
   std::vector<UndecidedGroup> undecided;
   absl::flat_hash_set<const Guarded*> seen;
-  for (uint32_t i = 0; i < parts_.stripes.size(); ++i) {
-    Stripe& stripe = parts_.stripes[i];
+  for (uint32_t i = 0; i < deps_.stripes.size(); ++i) {
+    Stripe& stripe = deps_.stripes[i];
     std::lock_guard lock(stripe.mutex());
     stripe.undecided().ForRange(ask.from, ask.until, [&](const std::string&, const auto& groups) {
       for (const UndecidedGroup& group : groups) {
@@ -265,7 +265,7 @@ void Keyspace::OnScanAsk(LinkId link, ScanAsk ask, const Turn& turn) {
       }
     });
   }
-  Outbox::Scan scan{.after = parts_.store.last_sequence(),
+  Outbox::Scan scan{.after = deps_.store.last_sequence(),
                     .from = ask.from,
                     .until = ask.until,
                     .entries_max = ask.entries_max};
@@ -275,7 +275,7 @@ void Keyspace::OnScanAsk(LinkId link, ScanAsk ask, const Turn& turn) {
   }
   auto on_page = [this, asked = AskedPage{link, std::move(ask), std::move(undecided)}](
                      Page&& read, const Turn& then) { OnScanned(asked, std::move(read), then); };
-  parts_.waits.UntilScanned(std::move(scan), std::move(on_page), turn);
+  deps_.waits.UntilScanned(std::move(scan), std::move(on_page), turn);
 }
 
 void Keyspace::OnScanned(const AskedPage& asked, Page read, const Turn& turn) {
@@ -343,7 +343,7 @@ void Keyspace::GoOnWithScan(Job& job, const Turn& turn) {
     const uint32_t end =
         std::min(turn.topology().vnode_count(), first + passed + kVnodesValidatedAhead);
     for (uint32_t vnode = first; vnode < end; ++vnode) {
-      if (job.Includes(vnode, *turn.view)) parts_.own_copy.WantLeasedWhole(vnode, turn);
+      if (job.Includes(vnode, *turn.view)) deps_.own_copy.WantLeasedWhole(vnode, turn);
     }
   }
   job.looked_at += job.known == job.until ? job.items.size() : job.page_entries;
@@ -351,7 +351,7 @@ void Keyspace::GoOnWithScan(Job& job, const Turn& turn) {
   if (job.known != job.until) {
     job.vnodes_min = 1;
   } else if (2 * job.items.size() < job.page_entries &&
-             !Sabotaged(parts_.settings.rules.widen_scans)) {
+             !Sabotaged(deps_.settings.rules.widen_scans)) {
     job.vnodes_min = std::min(2 * job.vnodes_min, kWidenedVnodesMax);
   }
   job.page_entries = std::max(job.page_entries, std::min(2 * job.page_entries, kPageEntries));
@@ -377,7 +377,7 @@ void Keyspace::GoOnWithScan(Job& job, const Turn& turn) {
 // Takes the keys that live, as far as all have told of them, and returns where that is; or a place
 // before it, as soon as there are as many as were asked for.
 std::string Keyspace::TakeKeys(Job& job, const Turn& turn) {
-  const uint64_t flushed = parts_.flushes.flushed(job.db);
+  const uint64_t flushed = deps_.flushes.flushed(job.db);
   std::string_view last = job.from;
   for (auto& [key, record] : job.items) {
     if (key >= job.known) break;

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "coordinator/group_run.h"
+#include "coordinator/compound_executor.h"
 #include "replica/stored_entries.h"
 #include "request/locate.h"
 #include "store/keys.h"
@@ -17,8 +17,8 @@ constexpr uint32_t kLocalTriesMax = 16;
 
 }  // namespace
 
-LocalReadRun::LocalReadRun(const CoordinatorParts& parts, Job job, const Turn& turn)
-    : parts_(parts),
+LocalReadRun::LocalReadRun(const CoordinatorDeps& deps, Job job, const Turn& turn)
+    : deps_(deps),
       job_(WithNeeds(std::move(job), std::make_shared<ScriptNeeds>())),
       keys_({&job_, 1}, turn.topology()) {
   CHECK(job_.commands->list.size() == 1);
@@ -35,13 +35,13 @@ void LocalReadRun::Run(const Turn& turn) {
 void LocalReadRun::Read(std::vector<std::string> record_keys, const Turn& turn) {
   const RecordFetch fetch{.record_keys = record_keys,
                           .in_site = true,
-                          .each = Effort(),
+                          .each = RequestCost(),
                           .bytes_max = kScriptValueBytesMax - bytes_};
   const auto hear = [self = shared_from_this(), keys = std::move(record_keys)](
                         FetchedRecords&& fetched, const Turn& then) {
     self->OnRead(keys, std::move(fetched), then);
   };
-  FetchRecords(parts_, job_, fetch, hear, turn);
+  FetchRecords(deps_, job_, fetch, hear, turn);
 }
 
 void LocalReadRun::OnRead(std::span<const std::string> record_keys, FetchedRecords&& fetched,
@@ -61,13 +61,13 @@ void LocalReadRun::OnRead(std::span<const std::string> record_keys, FetchedRecor
 void LocalReadRun::Compute(const Turn& turn) {
   std::vector<Record> roots;
   for (const std::string& key : keys_.record_keys()) roots.push_back(records_.at(key));
-  const auto computation = std::make_shared<Computation>(parts_, std::span(&job_, 1), keys_, turn);
+  const auto computation = std::make_shared<Computation>(deps_, std::span(&job_, 1), keys_, turn);
   computation->set_page_copies(&records_);
   const auto go_on = [self = shared_from_this(), computation](const Turn& then) {
     self->OnComputed(*computation, then);
   };
   if (computation->needs_worker())
-    return computation->RunBeside(std::move(roots), parts_.waits, go_on, turn);
+    return computation->RunOnWorker(std::move(roots), deps_.waits, go_on, turn);
   computation->Run(roots);
   go_on(turn);
 }
@@ -75,24 +75,25 @@ void LocalReadRun::Compute(const Turn& turn) {
 void LocalReadRun::OnComputed(Computation& computation, const Turn& turn) {
   if (computation.has_met_long()) return Compute(turn);
   if (!computation.is_void()) {
-    parts_.events.TellEvents(computation.events(0), 0, turn.loop, turn.out);
+    deps_.events.TellEvents(computation.events(0), 0, turn.loop, turn.out);
     return job_.then(computation.End(0, after_, turn), turn);
   }
   std::vector<std::string> pages;
-  for (const ScriptWants::Key& page : computation.wants(0).keys) {
+  for (const MissingInputs::Key& page : computation.missing_inputs(0).keys) {
     std::string key;
     LocateKey(turn.topology(), page.name, page.db, &key);
     if (fresh_pages_.insert(key).second) pages.push_back(std::move(key));
   }
-  pages.empty() ? ReadOwnersAgain(computation.wants(0).keys, turn) : Read(std::move(pages), turn);
+  pages.empty() ? ReadOwnersAgain(computation.missing_inputs(0).keys, turn)
+                : Read(std::move(pages), turn);
 }
 
 // The other collections stay as they were read, or all would have to be quiet at the same time.
-void LocalReadRun::ReadOwnersAgain(const std::vector<ScriptWants::Key>& pages, const Turn& turn) {
+void LocalReadRun::ReadOwnersAgain(const std::vector<MissingInputs::Key>& pages, const Turn& turn) {
   if (++tries_ == kLocalTriesMax)
-    return std::make_shared<GroupRun>(parts_, std::move(job_))->Run(turn);
+    return std::make_shared<CompoundExecutor>(deps_, std::move(job_))->Run(turn);
   std::set<std::string> owners;
-  for (const ScriptWants::Key& page : pages) {
+  for (const MissingInputs::Key& page : pages) {
     std::string key;
     LocateKey(turn.topology(), OwnerOf(page.name, page.db), WithoutPageFlag(page.db), &key);
     owners.insert(std::move(key));

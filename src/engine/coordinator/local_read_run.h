@@ -20,7 +20,7 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "coordinator/computation.h"
-#include "coordinator/coordinator_parts.h"
+#include "coordinator/coordinator_deps.h"
 #include "coordinator/group_job.h"
 #include "coordinator/record_fetch.h"
 
@@ -29,7 +29,7 @@ namespace kindred {
 class LocalReadRun : public std::enable_shared_from_this<LocalReadRun> {
  public:
   // REQUIRES: the job is one kManyKeys command without kFlagWrite.
-  LocalReadRun(const CoordinatorParts& parts, Job job, const Turn& turn);
+  LocalReadRun(const CoordinatorDeps& deps, Job job, const Turn& turn);
 
   void Run(const Turn& turn);
 
@@ -38,9 +38,9 @@ class LocalReadRun : public std::enable_shared_from_this<LocalReadRun> {
   void OnRead(std::span<const std::string> record_keys, FetchedRecords&& fetched, const Turn& turn);
   void Compute(const Turn& turn);
   void OnComputed(Computation& computation, const Turn& turn);
-  void ReadOwnersAgain(const std::vector<ScriptWants::Key>& pages, const Turn& turn);
+  void ReadOwnersAgain(const std::vector<MissingInputs::Key>& pages, const Turn& turn);
 
-  const CoordinatorParts& parts_;
+  const CoordinatorDeps& deps_;
   Job job_;
   const GroupKeys keys_;
   Computation::PageCopies records_;               // of the keys, too

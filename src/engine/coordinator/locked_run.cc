@@ -10,8 +10,8 @@
 
 namespace kindred {
 
-LockedRun::LockedRun(const CoordinatorParts& parts, Job group, const Turn& turn)
-    : parts_(parts), job_(std::move(group)), keys_({&job_, 1}, turn.topology()) {}
+LockedRun::LockedRun(const CoordinatorDeps& deps, Job group, const Turn& turn)
+    : deps_(deps), job_(std::move(group)), keys_({&job_, 1}, turn.topology()) {}
 
 void LockedRun::Run(const Turn& turn) {
   awaits_ = Awaits::kNothing;
@@ -24,7 +24,7 @@ void LockedRun::Run(const Turn& turn) {
   if (!result.has_value()) return;
   if (result->outcome == Outcome::kDone) {
     result = computation_->End(0, result->after, turn);
-    parts_.events.TellEvents(computation_->events(0), job_.writer, turn.loop, turn.out);
+    deps_.events.TellEvents(computation_->events(0), job_.writer, turn.loop, turn.out);
   }
   job_.then(*std::move(result), turn);
 }
@@ -34,19 +34,19 @@ std::optional<JobResult> LockedRun::RunLocked(const Turn& turn) {
   CHECK(turn.view->is_alone());
   StripeLocks::Indexes stripes;
   for (const std::string& key : keys_.record_keys()) {
-    stripes.push_back(parts_.stripes.IndexOf(turn.view->VnodeOfRecordKey(key)));
+    stripes.push_back(deps_.stripes.IndexOf(turn.view->VnodeOfRecordKey(key)));
   }
-  const StripeLocks locks(parts_.stripes, stripes);
+  const StripeLocks locks(deps_.stripes, stripes);
   if (job_.needs->stays_locked && !AddChangedPages(&stripes, turn)) return {};
   const std::optional<HeldRecords> held = TakeAll(stripes);
   if (!held.has_value()) return {};
   const CachedRecords& entries = held->entries();
   if (!job_.needs->is_slow && !Compute(entries, turn)) {
-    ComputeBeside(entries, turn);
+    ComputeOnWorker(entries, turn);
     return {};
   }
   if (computation_ != nullptr && computation_->is_void()) {
-    return JobResult{Outcome::kWants, 0, computation_->wants(0).Encode()};
+    return JobResult{Outcome::kWants, 0, computation_->missing_inputs(0).Encode()};
   }
   const bool is_current =
       !job_.needs->is_slow ||
@@ -55,7 +55,7 @@ std::optional<JobResult> LockedRun::RunLocked(const Turn& turn) {
   if (++tries_ > Computation::kTriesMax) {
     return JobResult::Failed({FailureReason::kContended});
   }
-  ComputeBeside(entries, turn);
+  ComputeOnWorker(entries, turn);
   return {};
 }
 
@@ -64,15 +64,15 @@ std::optional<JobResult> LockedRun::RunLocked(const Turn& turn) {
 bool LockedRun::AddChangedPages(StripeLocks::Indexes* stripes, const Turn& turn) {
   const std::optional<HeldRecords> held = TakeAll(*stripes);
   if (!held.has_value()) return false;
-  Computation trial(parts_, std::span(&job_, 1), keys_, turn);
+  Computation trial(deps_, std::span(&job_, 1), keys_, turn);
   trial.Run(held->entries());
-  const ScriptWants& wants = trial.wants(0);
-  const auto is_page = [](const ScriptWants::Key& key) { return IsPageDb(key.db); };
-  if (!std::ranges::all_of(wants.keys, is_page)) return true;
-  job_.needs->AddKeys(wants.keys);
-  for (const ScriptWants::Key& key : wants.keys) keys_.Add(key, turn.topology());
+  const MissingInputs& missing_inputs = trial.missing_inputs(0);
+  const auto is_page = [](const MissingInputs::Key& key) { return IsPageDb(key.db); };
+  if (!std::ranges::all_of(missing_inputs.keys, is_page)) return true;
+  job_.needs->AddKeys(missing_inputs.keys);
+  for (const MissingInputs::Key& key : missing_inputs.keys) keys_.Add(key, turn.topology());
   for (size_t i = stripes->size(); i < keys_.size(); ++i)
-    stripes->push_back(parts_.stripes.IndexOf(turn.view->VnodeOfRecordKey(keys_[i])));
+    stripes->push_back(deps_.stripes.IndexOf(turn.view->VnodeOfRecordKey(keys_[i])));
   return true;
 }
 
@@ -88,9 +88,9 @@ std::optional<HeldRecords> LockedRun::TakeAll(const StripeLocks::Indexes& stripe
     };
   };
   for (size_t i = 0; i < keys.size(); ++i) {
-    if (loads && parts_.loader.IsLoading(keys[i])) continue;
-    Stripe& stripe = parts_.stripes[stripes[i]];
-    CachedRecord* entry = parts_.loader.FindOrDefer(stripe, keys[i], later);
+    if (loads && deps_.loader.IsLoading(keys[i])) continue;
+    Stripe& stripe = deps_.stripes[stripes[i]];
+    CachedRecord* entry = deps_.loader.FindOrDefer(stripe, keys[i], later);
     if (entry == nullptr) continue;
     in_flight = in_flight || entry->pins > 0 || !stripe.UndecidedOf(*entry).empty();
     held.Add(entry);
@@ -98,7 +98,7 @@ std::optional<HeldRecords> LockedRun::TakeAll(const StripeLocks::Indexes& stripe
   if (!loads && !in_flight) return held;
   if (loads && awaited_.empty()) {
     for (size_t i = 0; i < keys.size(); ++i) {
-      awaited_.Add(parts_.stripes[stripes[i]].awaited(), keys[i]);
+      awaited_.Add(deps_.stripes[stripes[i]].awaited(), keys[i]);
     }
   }
   Await(loads ? Awaits::kDisk : Awaits::kKeys);
@@ -113,20 +113,20 @@ bool LockedRun::Compute(const CachedRecords& entries, const Turn& turn) {
     if (has_only_read || std::ranges::equal(entries, seen_, {}, &CachedRecord::record)) return true;
     job_.needs->stays_locked = true;
   }
-  computation_ = std::make_shared<Computation>(parts_, std::span(&job_, 1), keys_, turn);
+  computation_ = std::make_shared<Computation>(deps_, std::span(&job_, 1), keys_, turn);
   computation_->Run(entries);
   return !computation_->has_met_long();
 }
 
-void LockedRun::ComputeBeside(const CachedRecords& entries, const Turn& turn) {
+void LockedRun::ComputeOnWorker(const CachedRecords& entries, const Turn& turn) {
   seen_.clear();
   for (const CachedRecord* entry : entries) seen_.push_back(entry->record);
   const auto go_on = [self = shared_from_this()](const Turn& then) {
     ExtendDeadline(&self->job_.deadline_ms, then);
     self->Run(then);
   };
-  computation_ = std::make_shared<Computation>(parts_, std::span(&job_, 1), keys_, turn);
-  computation_->RunBeside(seen_, parts_.waits, go_on, turn);
+  computation_ = std::make_shared<Computation>(deps_, std::span(&job_, 1), keys_, turn);
+  computation_->RunOnWorker(seen_, deps_.waits, go_on, turn);
 }
 
 JobResult LockedRun::Write(const StripeLocks::Indexes& stripes, const CachedRecords& entries,
@@ -135,16 +135,16 @@ JobResult LockedRun::Write(const StripeLocks::Indexes& stripes, const CachedReco
   uint64_t read = 0;
   for (const CachedRecord* entry : entries) read = std::max(read, entry->sequence);
   if (!computation_->writes()) return {.after = read};
-  Failure failure = FailureOfWriting(parts_.cluster, parts_.disk, *job_.commands, turn);
-  if (!failure) failure = FailureOfWriting(parts_.cluster, parts_.disk, *keys_.all(), turn);
+  Failure failure = FailureOfWriting(deps_.cluster, deps_.disk, *job_.commands, turn);
+  if (!failure) failure = FailureOfWriting(deps_.cluster, deps_.disk, *keys_.all(), turn);
   if (failure) return JobResult::Failed(failure);
   std::vector<Stripe::Writing> all_next;
   for (size_t i = 0; i < entries.size(); ++i) {
     Change& change = computation_->changes()[i];
     if (change.what == Change::What::kNone) continue;
     all_next.push_back(
-        {&parts_.stripes[stripes[i]], entries[i],
-         Primary::NextAlone(parts_.clock, entries[i]->record, std::move(change), turn)});
+        {&deps_.stripes[stripes[i]], entries[i],
+         Primary::NextAlone(deps_.clock, entries[i]->record, std::move(change), turn)});
   }
   return {.after = Stripe::WriteAll(all_next)};
 }
@@ -152,17 +152,17 @@ JobResult LockedRun::Write(const StripeLocks::Indexes& stripes, const CachedReco
 void LockedRun::Await(Awaits what) {
   awaits_ = what;
   if (std::exchange(has_tick_, true)) return;
-  parts_.waits.UntilTick([self = shared_from_this()](const Turn& then) { self->OnTick(then); });
+  deps_.waits.UntilTick([self = shared_from_this()](const Turn& then) { self->OnTick(then); });
 }
 
 void LockedRun::OnTick(const Turn& turn) {
   has_tick_ = false;
   if (awaits_ == Awaits::kNothing) return;
   const uint64_t deadline_ms =
-      (job_.connection != 0 ? parts_.router.timeouts().CeilingMs(job_.deadline_ms, turn)
+      (job_.connection != 0 ? deps_.router.timeouts().CeilingMs(job_.deadline_ms, turn)
                             : job_.deadline_ms) +
       ExtraTimeMs({.loaded_keys = keys_.size()}, turn);
-  if (deadline_ms > turn.now_ms - parts_.timeout_extension.MoreMs(turn.now_ms)) {
+  if (deadline_ms > turn.now_ms - deps_.timeout_extension.MoreMs(turn.now_ms)) {
     return awaits_ == Awaits::kKeys ? Run(turn) : Await(awaits_);
   }
   awaits_ = Awaits::kNothing;

@@ -16,7 +16,7 @@
 
 #include "cache/awaited_keys.h"
 #include "coordinator/computation.h"
-#include "coordinator/coordinator_parts.h"
+#include "coordinator/coordinator_deps.h"
 #include "loop/held_records.h"
 #include "state/stripe_locks.h"
 
@@ -24,7 +24,7 @@ namespace kindred {
 
 class LockedRun : public std::enable_shared_from_this<LockedRun> {
  public:
-  LockedRun(const CoordinatorParts& parts, Job group, const Turn& turn);
+  LockedRun(const CoordinatorDeps& deps, Job group, const Turn& turn);
 
   void Run(const Turn& turn);
 
@@ -36,13 +36,13 @@ class LockedRun : public std::enable_shared_from_this<LockedRun> {
   bool AddChangedPages(StripeLocks::Indexes* stripes, const Turn& turn);  // false: it waits
   std::optional<HeldRecords> TakeAll(const StripeLocks::Indexes& stripes);
   bool Compute(const CachedRecords& entries, const Turn& turn);  // false: a worker has to
-  void ComputeBeside(const CachedRecords& entries, const Turn& turn);
+  void ComputeOnWorker(const CachedRecords& entries, const Turn& turn);
   JobResult Write(const StripeLocks::Indexes& stripes, const CachedRecords& entries,
                   const Turn& turn);
   void Await(Awaits what);
   void OnTick(const Turn& turn);
 
-  const CoordinatorParts& parts_;
+  const CoordinatorDeps& deps_;
   Job job_;
   GroupKeys keys_;
   Awaits awaits_ = Awaits::kNothing;

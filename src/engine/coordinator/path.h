@@ -15,8 +15,9 @@ enum class Path : uint8_t {
   kReplicas,     // a read of one key (routing/key_reader.h)
   kPrimary,      // a write of one key, or anything on one vnode (routing/router.h)
   kKeyByKey,     // each key for itself, on one of these two paths (routing/split_run.h)
-  kTransaction,  // keys of several vnodes as one, or a blocking pop (coordinator/group_run.h)
-  kScript,       // one of the two as its keys turn out (coordinator/group_run.h)
+  kTransaction,  // keys of several vnodes as one, or a blocking pop
+                 // (coordinator/compound_executor.h)
+  kScript,       // one of the two as its keys turn out (coordinator/compound_executor.h)
   kSite,         // a read of several keys at LOCAL_QUORUM (coordinator/local_read_run.h)
   kStaged,       // a large collection is made (coordinator/staged_run.h)
   kNone,         // the cluster port refuses it, as it has keys of several slots

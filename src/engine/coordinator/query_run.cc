@@ -15,9 +15,9 @@ constexpr uint64_t kListingPageMax = 4000;  // and by one SCAN
 
 }  // namespace
 
-QueryRun::QueryRun(const CoordinatorParts& parts, const Job& job,
+QueryRun::QueryRun(const CoordinatorDeps& deps, const Job& job,
                    std::shared_ptr<ScriptQueries> queries, Then then)
-    : parts_(parts),
+    : deps_(deps),
       consistency_(job.consistency),
       caller_(job.caller),
       queries_(std::move(queries)),
@@ -44,7 +44,7 @@ void QueryRun::Step(const Turn& turn) {
 }
 
 void QueryRun::Ask(Args args, uint8_t db, OnReply on_reply, const Turn& turn) {
-  const Request request{.row = parts_.commands.Find(args[0]),
+  const Request request{.row = deps_.commands.Find(args[0]),
                         .args = args,
                         .db = db,
                         .consistency = &consistency_,
@@ -65,7 +65,7 @@ void QueryRun::Ask(Args args, uint8_t db, OnReply on_reply, const Turn& turn) {
     self->Run(then);
   };
   waits_ = true;
-  parts_.keyspace.Submit(request, turn, hear);
+  deps_.keyspace.Submit(request, turn, hear);
 }
 
 void QueryRun::BeginRange() {
@@ -112,7 +112,7 @@ void QueryRun::RunCommand(const Turn& turn) {
   }
   std::string bytes;
   ReplyWriter reply(&bytes, command.protocol);
-  parts_.view.WithinTurn([&] { caller_->run(args, reply, turn.now_ms); });
+  deps_.view.WithinTurn([&] { caller_->run(args, reply, turn.now_ms); });
   OnCommand({}, bytes, turn);
 }
 

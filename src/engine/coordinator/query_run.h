@@ -14,7 +14,7 @@
 #include <string>
 #include <string_view>
 
-#include "coordinator/coordinator_parts.h"
+#include "coordinator/coordinator_deps.h"
 #include "request/job.h"
 #include "script/script_queries.h"
 
@@ -26,7 +26,7 @@ class QueryRun : public std::enable_shared_from_this<QueryRun> {
   using Then = Job::Then;
 
   // `job` is that of the script.
-  QueryRun(const CoordinatorParts& parts, const Job& job, std::shared_ptr<ScriptQueries> queries,
+  QueryRun(const CoordinatorDeps& deps, const Job& job, std::shared_ptr<ScriptQueries> queries,
            Then then);
 
   // May end at once.
@@ -44,7 +44,7 @@ class QueryRun : public std::enable_shared_from_this<QueryRun> {
   void RunCommand(const Turn& turn);
   void OnCommand(const ReplyNode& reply, std::string_view bytes, const Turn& turn);
 
-  const CoordinatorParts& parts_;
+  const CoordinatorDeps& deps_;
   const Consistency consistency_;
   const std::shared_ptr<const ScriptCaller> caller_;
   const std::shared_ptr<ScriptQueries> queries_;

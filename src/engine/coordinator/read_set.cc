@@ -28,7 +28,7 @@ void ReadSet::Rebuild(std::span<const Job> jobs, const Topology& topology) {
   }
 }
 
-void ReadSet::Add(const ScriptWants::Key& key, const Topology& topology) {
+void ReadSet::Add(const MissingInputs::Key& key, const Topology& topology) {
   keys_.Add(key, topology);
   records_.resize(size());
   states_.resize(size());
@@ -86,10 +86,10 @@ void ReadSet::DeferValues(size_t first, const ClusterView& view) {
   }
 }
 
-bool ReadSet::WantValues(std::span<const ScriptWants::Key> keys, const Topology& topology) {
+bool ReadSet::WantValues(std::span<const MissingInputs::Key> keys, const Topology& topology) {
   std::vector<size_t> wanted;
   std::string record_key;
-  for (const ScriptWants::Key& key : keys) {
+  for (const MissingInputs::Key& key : keys) {
     LocateKey(topology, key.name, key.db, &record_key);
     const std::optional<size_t> place = keys_.Find(record_key);
     if (place.has_value() && LacksValue(*place)) wanted.push_back(*place);

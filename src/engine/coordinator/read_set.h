@@ -26,13 +26,13 @@ class ReadSet {
   // The jobs or their keys have changed. Pages are forgotten, as their roots may be read anew.
   void Rebuild(std::span<const Job> jobs, const Topology& topology);
   // As unread, unless it is here already.
-  void Add(const ScriptWants::Key& key, const Topology& topology);
+  void Add(const MissingInputs::Key& key, const Topology& topology);
   void MarkBlindKeys(std::span<const Job> jobs, const Rules& rules);
   void MarkOutlines(std::span<const Job> jobs, const Rules& rules, const ClusterView& view);
   // Of the keys from this one on, which scripts have discovered.
   void DeferValues(size_t first, const ClusterView& view);
   // These keys become unread if they lack their values. False: none does.
-  bool WantValues(std::span<const ScriptWants::Key> keys, const Topology& topology);
+  bool WantValues(std::span<const MissingInputs::Key> keys, const Topology& topology);
   // By key: whether it belongs to a job of which `holds` is true.
   std::vector<bool> KeysOf(std::span<const Job> jobs, absl::FunctionRef<bool(const Job&)> holds,
                            const Topology& topology);

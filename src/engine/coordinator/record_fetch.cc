@@ -9,7 +9,7 @@
 
 namespace kindred {
 
-void FetchRecords(const CoordinatorParts& parts, const Job& whole, RecordFetch fetch,
+void FetchRecords(const CoordinatorDeps& deps, const Job& whole, RecordFetch fetch,
                   std::function<void(FetchedRecords&&, const Turn&)> then, const Turn& turn) {
   const size_t count = fetch.record_keys.size();
   const auto all = std::make_shared<Commands>();
@@ -17,7 +17,7 @@ void FetchRecords(const CoordinatorParts& parts, const Job& whole, RecordFetch f
   PartSender::Plan plan{.all = all,
                         .keys = std::vector<size_t>(count),
                         .when_durable = fetch.when_durable,
-                        .reader = fetch.in_site ? &parts.reader : nullptr,
+                        .reader = fetch.in_site ? &deps.reader : nullptr,
                         .each = fetch.each,
                         .bytes_max = fetch.bytes_max};
   std::iota(plan.keys.begin(), plan.keys.end(), 0);
@@ -28,7 +28,7 @@ void FetchRecords(const CoordinatorParts& parts, const Job& whole, RecordFetch f
           std::move(votes.failed_keys)},
          later);
   };
-  std::make_shared<PartSender>(parts.router, parts.settings.rules, whole, std::move(plan),
+  std::make_shared<PartSender>(deps.router, deps.settings.rules, whole, std::move(plan),
                                std::move(hear))
       ->Start(turn);
 }

@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-#include "coordinator/coordinator_parts.h"
+#include "coordinator/coordinator_deps.h"
 #include "request/job.h"
 #include "request/time_limit.h"
 
@@ -24,7 +24,7 @@ struct RecordFetch {
   std::vector<std::string> record_keys;  // each once
   bool in_site = false;       // from a majority of this site, and not from the keys' primaries
   bool when_durable = false;  // see RouteOptions
-  std::optional<Effort> each = {};  // see PartSender::Plan
+  std::optional<RequestCost> each = {};  // see PartSender::Plan
   size_t bytes_max = SIZE_MAX;
 };
 
@@ -36,8 +36,8 @@ struct FetchedRecords {
   std::vector<size_t> failed_keys;  // of the read that has failed
 };
 
-// Reads on the terms of `whole`, and calls `then` once, maybe at once. `parts` outlives it.
-void FetchRecords(const CoordinatorParts& parts, const Job& whole, RecordFetch fetch,
+// Reads on the terms of `whole`, and calls `then` once, maybe at once. `deps` outlives it.
+void FetchRecords(const CoordinatorDeps& deps, const Job& whole, RecordFetch fetch,
                   std::function<void(FetchedRecords&&, const Turn&)> then, const Turn& turn);
 
 }  // namespace kindred

@@ -37,14 +37,14 @@ std::string_view TextOf(const CommandRow& row, Args args) {
   return IsEval(row) ? args[1] : ScriptOf(row);
 }
 
-std::string ErrorOfFlags(const CoordinatorParts& parts, const Request& request,
-                         const Script& script, const Turn& turn) {
+std::string ErrorOfFlags(const CoordinatorDeps& deps, const Request& request, const Script& script,
+                         const Turn& turn) {
   const bool may_write = script.has_flags && !script.no_writes;
   if (may_write && !script.allow_oom &&
-      RoomNow(parts.eviction, parts.stripes) == Eviction::Room::kNone) {
+      RoomNow(deps.eviction, deps.stripes) == Eviction::Room::kNone) {
     return std::string(kOutOfMemory);
   }
-  if (may_write && parts.min_replicas.AreLacking(*turn.view, *request.row, request.args)) {
+  if (may_write && deps.min_replicas.AreLacking(*turn.view, *request.row, request.args)) {
     return std::string(kNoReplicas);
   }
   if (script.no_cluster && request.cluster_face) {
@@ -61,7 +61,7 @@ struct OwnedCall {
   std::unique_ptr<ScriptWords> words;
 };
 
-OwnedCall CallOfScript(const CoordinatorParts& parts, const Request::Command& command,
+OwnedCall CallOfScript(const CoordinatorDeps& deps, const Request::Command& command,
                        const Request& request, uint64_t id, const Turn& turn) {
   const Args args = command.args;
   OwnedCall owned;
@@ -71,15 +71,15 @@ OwnedCall CallOfScript(const CoordinatorParts& parts, const Request::Command& co
   const bool is_named = text.empty() && !IsEval(*command.row);
   owned.sha = std::make_unique<const std::string>(is_named ? std::string(args[1]) : Sha1Hex(text));
   call.sha = *owned.sha;
-  if (parts.scripts.Find(call.sha) == nullptr) call.source = text;
+  if (deps.scripts.Find(call.sha) == nullptr) call.source = text;
   call.read_only = IsReadOnly(*command.row);
-  call.is_full = RoomNow(parts.eviction, parts.stripes) == Eviction::Room::kNone;
-  call.lacks_replicas = parts.min_replicas.AreLacking(*turn.view, *command.row, args);
+  call.is_full = RoomNow(deps.eviction, deps.stripes) == Eviction::Room::kNone;
+  call.lacks_replicas = deps.min_replicas.AreLacking(*turn.view, *command.row, args);
   call.db = command.db;
   const KeyRange keys = KeysOf(*command.row, args);
   call.declared = static_cast<uint32_t>(keys.count);
-  call.seed = Hash64(std::to_string(id), parts.clock.actor() ^ turn.time_ms);
-  call.time_us = (turn.time_ms - parts.time.set_back_ms()) * 1000;
+  call.seed = Hash64(std::to_string(id), deps.clock.actor() ^ turn.time_ms);
+  call.time_us = (turn.time_ms - deps.time.set_back_ms()) * 1000;
   call.user = request.user;
   call.traced = request.traced;
   for (size_t i = 0; i < keys.count; ++i) call.keys.push_back({args[keys.At(i)], command.db});
@@ -95,8 +95,8 @@ bool NeedsScript(const CommandRow& row, Args args) {
   return (row.name == "sort" || row.name == "sort_ro") && SortReadsOtherKeys(args);
 }
 
-std::string ErrorOfScript(const CoordinatorParts& parts, const Request& request, const Turn& turn) {
-  Scripts& scripts = parts.scripts;
+std::string ErrorOfScript(const CoordinatorDeps& deps, const Request& request, const Turn& turn) {
+  Scripts& scripts = deps.scripts;
   std::string error;
   std::shared_ptr<const Script> script;
   if (request.cluster_face && !InOneSlot(*request.row, request.args, turn.view->topology())) {
@@ -115,10 +115,10 @@ std::string ErrorOfScript(const CoordinatorParts& parts, const Request& request,
   } else {
     error = std::string(added.status().message());
   }
-  return script == nullptr ? error : ErrorOfFlags(parts, request, *script, turn);
+  return script == nullptr ? error : ErrorOfFlags(deps, request, *script, turn);
 }
 
-std::shared_ptr<const Commands> LocateGroup(const CoordinatorParts& parts, const Request& request,
+std::shared_ptr<const Commands> LocateGroup(const CoordinatorDeps& deps, const Request& request,
                                             uint64_t id, const Turn& turn) {
   std::vector<Request::Command> commands = request.commands;
   std::deque<OwnedCall> calls;
@@ -129,11 +129,11 @@ std::shared_ptr<const Commands> LocateGroup(const CoordinatorParts& parts, const
         command.row->kind == RowKind::kKeyspace || command.row->kind == RowKind::kSession;
     if (has_no_keys || NeedsScript(*command.row, command.args)) {
       command.args = scripted.emplace_back(AsScript(command));
-      command.row = parts.commands.Find("eval");
+      command.row = deps.commands.Find("eval");
     }
     if (command.row->kind != RowKind::kScript) continue;
     const uint64_t own_id = id ^ (uint64_t{calls.size()} << 48);  // each draws other numbers
-    calls.push_back(CallOfScript(parts, command, request, own_id, turn));
+    calls.push_back(CallOfScript(deps, command, request, own_id, turn));
     command.row = &ScriptRow();
     command.args = calls.back().words->args();
   }

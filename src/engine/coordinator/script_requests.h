@@ -7,7 +7,7 @@
 #include <memory>
 #include <string>
 
-#include "coordinator/coordinator_parts.h"
+#include "coordinator/coordinator_deps.h"
 #include "request/operation.h"
 #include "request/request.h"
 
@@ -17,11 +17,11 @@ namespace kindred {
 bool NeedsScript(const CommandRow& row, Args args);
 
 // What is wrong with a script that comes by itself; empty: nothing. A new one is known afterwards.
-std::string ErrorOfScript(const CoordinatorParts& parts, const Request& request, const Turn& turn);
+std::string ErrorOfScript(const CoordinatorDeps& deps, const Request& request, const Turn& turn);
 
 // `id`: of the request, by which its scripts have other random numbers than all others.
 // REQUIRES: the arguments have passed their rows' checks.
-std::shared_ptr<const Commands> LocateGroup(const CoordinatorParts& parts, const Request& request,
+std::shared_ptr<const Commands> LocateGroup(const CoordinatorDeps& deps, const Request& request,
                                             uint64_t id, const Turn& turn);
 
 }  // namespace kindred

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "causal/collection_head.h"
-#include "coordinator/group_run.h"
+#include "coordinator/compound_executor.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
 #include "request/shared_drafts.h"
@@ -32,17 +32,17 @@ std::string BytesOf(const Change& change) {
 
 }  // namespace
 
-void StagedRun::IfTooLarge(const CoordinatorParts& parts, std::shared_ptr<const Commands> command,
+void StagedRun::IfTooLarge(const CoordinatorDeps& deps, std::shared_ptr<const Commands> command,
                            Job* job) {
-  job->then = [&parts, command = std::move(command), whole = *job](JobResult&& result,
-                                                                   const Turn& turn) {
+  job->then = [&deps, command = std::move(command), whole = *job](JobResult&& result,
+                                                                  const Turn& turn) {
     // Only a large transaction gets so much more time than a request.
     const bool was_too_slow = result.outcome == Outcome::kRefused &&
                               result.failure.lacks_quorum() &&
-                              turn.now_ms > whole.deadline_ms + parts.settings.request_timeout_ms;
+                              turn.now_ms > whole.deadline_ms + deps.settings.request_timeout_ms;
     if (!IsErrorReply(result.reply, kTooManyPagesChanged) && !was_too_slow)
       return whole.then(std::move(result), turn);
-    std::make_shared<StagedRun>(parts, command, whole)->Begin(turn);
+    std::make_shared<StagedRun>(deps, command, whole)->Begin(turn);
   };
 }
 
@@ -52,14 +52,13 @@ bool StagedRun::IsLargeRestore(const CommandRow& row, Args args) {
          args[3].front() != kTypeOfStrings;
 }
 
-StagedRun::StagedRun(const CoordinatorParts& parts, std::shared_ptr<const Commands> command,
-                     Job job)
-    : parts_(parts), command_(std::move(command)), job_(std::move(job)) {}
+StagedRun::StagedRun(const CoordinatorDeps& deps, std::shared_ptr<const Commands> command, Job job)
+    : deps_(deps), command_(std::move(command)), job_(std::move(job)) {}
 
 void StagedRun::Begin(const Turn& turn) {
   seen_.clear();
-  tree_ = {parts_.clock.actor(), parts_.clock.Name(turn.now_ms)};
-  pages_.emplace(tree_, parts_.settings.page_bytes);
+  tree_ = {deps_.clock.actor(), deps_.clock.Name(turn.now_ms)};
+  pages_.emplace(tree_, deps_.settings.page_bytes);
   ReadNextKey(turn);
 }
 
@@ -72,7 +71,7 @@ void StagedRun::ReadNextKey(const Turn& turn, bool is_pruned) {
     if (NeedsMerge(records.front())) return BeginAnew(then);
     const Version* const live = NewestLive(records.front(), then.time_ms);
     if (live != nullptr && HasDetachedPages(live->kind, live->payload) &&
-        !Sabotaged(parts_.settings.rules.prune_sources))
+        !Sabotaged(deps_.settings.rules.prune_sources))
       return is_pruned ? BeginAnew(then) : PruneNextKey(CollectionHead::Of(*live).tree, then);
     seen_.push_back(std::move(records.front()));
     ReadNextKey(then);
@@ -93,20 +92,20 @@ void StagedRun::PruneNextKey(const Dot& tree, const Turn& turn) {
 
 void StagedRun::Run(const Turn& turn) {
   result_ = {};
-  const std::shared_ptr<const ClusterView> view = parts_.cluster.view();
-  Call call = parts_.calls.Make(0, &result_.lookups, turn);
+  const std::shared_ptr<const ClusterView> view = deps_.cluster.view();
+  Call call = deps_.calls.Make(0, &result_.lookups, turn);
   call.now_ms = seen_ms_;
   call.topology = &view->topology();
   call.events = &result_.events;  // somebody may subscribe before it ends
   call.pages = &*pages_;
   call.made_pages_max = kComputedPagesMax;
-  parts_.waits.UntilComputed([self = shared_from_this(), view, call] { self->RunOnWorker(call); },
-                             [self = shared_from_this()](const Turn& then) { self->OnRan(then); },
-                             turn);
+  deps_.waits.UntilComputed([self = shared_from_this(), view, call] { self->RunOnWorker(call); },
+                            [self = shared_from_this()](const Turn& then) { self->OnRan(then); },
+                            turn);
 }
 
 void StagedRun::RunOnWorker(Call call) {
-  SharedDrafts drafts(parts_.settings.rules, call.now_ms);
+  SharedDrafts drafts(deps_.settings.rules, call.now_ms);
   for (size_t i = 0; i < seen_.size(); ++i) drafts.Add(command_->keys[i], seen_[i]);
   pages_->BeginRun();
   drafts.Run(*command_, call, {}, &result_.reply);
@@ -158,14 +157,14 @@ void StagedRun::MakeAnchor(const Turn& turn) {
   page_db_ = owner.db | kPageFlag;
   anchor_ = AnchorOf(tree_, owner_);
   const auto go_on = [this](std::string_view, const Turn& then) { WriteBatch(then); };
-  Ask(ChangeOfAnchor(AnchorUntil(turn.time_ms + parts_.settings.decide_ms), turn), go_on, turn,
+  Ask(ChangeOfAnchor(AnchorUntil(turn.time_ms + deps_.settings.decide_ms), turn), go_on, turn,
       kAsksMax);
 }
 
 void StagedRun::WriteBatch(const Turn& turn) {
   const StagedPages::Batch batch = pages_->TakeBatch();
   if (batch.empty()) return Fetch(&StagedRun::WriteBatch, &StagedRun::ReadAnchor, turn);
-  const std::string until_ms = std::to_string(turn.time_ms + parts_.settings.decide_ms);
+  const std::string until_ms = std::to_string(turn.time_ms + deps_.settings.decide_ms);
   std::deque<std::string> names;
   std::vector<std::string_view> args = {StageRow().name, anchor_, until_ms};
   for (const auto& [number, bytes] : batch) {
@@ -174,7 +173,7 @@ void StagedRun::WriteBatch(const Turn& turn) {
   }
   const auto go_on = [this, pages = batch.size()](std::string_view reply, const Turn& then) {
     if (reply != ":1\r\n") return BeginAnew(then);
-    parts_.counters.NoteStaged(pages);
+    deps_.counters.NoteStaged(pages);
     WriteBatch(then);
   };
   Ask(LocateCommand(turn.topology(), {&StageRow(), args, page_db_}), go_on, turn);
@@ -184,7 +183,7 @@ void StagedRun::WriteBatch(const Turn& turn) {
 void StagedRun::ReadAnchor(const Turn& turn) {
   const auto go_on = [this](const std::vector<Record>& records, const Turn& then) {
     const bool is_there = NewestLive(records.front(), then.time_ms) != nullptr &&
-                          tree_.time > parts_.flushes.flushed(WithoutPageFlag(page_db_));
+                          tree_.time > deps_.flushes.flushed(WithoutPageFlag(page_db_));
     is_there ? Commit(records.front(), then) : BeginAnew(then);
   };
   ReadRecords({anchor_}, page_db_, go_on, turn);
@@ -210,12 +209,12 @@ void StagedRun::Commit(const Record& anchor, const Turn& turn) {
     self->OnCommitted(std::move(result), then);
   };
   const auto all = LocateCommands(turn.topology(), writes, watches, true, 2);
-  std::make_shared<GroupRun>(parts_, Part(all, end, turn))->Run(turn);
+  std::make_shared<CompoundExecutor>(deps_, Part(all, end, turn))->Run(turn);
 }
 
 // A command that has overwritten one value would overwrite any, so that key may change meanwhile.
 bool StagedRun::DependsOn(size_t key) const {
-  if (Sabotaged(parts_.settings.rules.watch_sources)) return false;
+  if (Sabotaged(deps_.settings.rules.watch_sources)) return false;
   if (key != result_.made || NewestLive(seen_[key], seen_ms_) == nullptr) return true;
   return std::ranges::count(command_->list.front().keys, key) > 1;  // it is a source, too
 }
@@ -226,7 +225,7 @@ void StagedRun::OnCommitted(JobResult&& result, const Turn& turn) {
     DropAnchor(turn);
     return job_.then(std::move(result), turn);
   }
-  parts_.events.TellEvents(result_.events, job_.writer, turn.loop, turn.out);
+  deps_.events.TellEvents(result_.events, job_.writer, turn.loop, turn.out);
   job_.then({Outcome::kDone, result.after, std::move(result_.reply), result_.lookups}, turn);
 }
 
@@ -237,7 +236,7 @@ void StagedRun::Ask(const std::shared_ptr<const Commands>& commands, const OnRep
     if (!result.reply.starts_with('-')) return then(result.reply, later);
     if (self->TriesAgain(result, tries, later)) self->Ask(commands, then, later, tries + 1);
   };
-  parts_.router.Send(Part(commands, hear, turn), {.when_durable = true}, turn);
+  deps_.router.Send(Part(commands, hear, turn), {.when_durable = true}, turn);
 }
 
 void StagedRun::ReadRecords(const std::vector<std::string_view>& names, uint8_t db,
@@ -256,7 +255,7 @@ void StagedRun::TryFetch(const RecordFetch& fetch, const OnRecords& then, const 
     if (self->TriesAgain(*fetched.failure, tries, later))
       self->TryFetch(fetch, then, later, tries + 1);
   };
-  FetchRecords(parts_, Part(command_, nullptr, turn), fetch, hear, turn);
+  FetchRecords(deps_, Part(command_, nullptr, turn), fetch, hear, turn);
 }
 
 // If not, the command has been refused.
@@ -293,7 +292,7 @@ Job StagedRun::Part(std::shared_ptr<const Commands> commands, Job::Then then,
 // If that fails, the reaper waits for the anchor's deadline.
 void StagedRun::DropAnchor(const Turn& turn) {
   if (anchor_.empty()) return;
-  parts_.router.SendOwn(
+  deps_.router.SendOwn(
       ChangeOfAnchor(Change::Delete(), turn), {}, [](JobResult&&, const Turn&) {}, turn);
   anchor_.clear();
 }
@@ -321,7 +320,7 @@ void StagedRun::RunUnstaged(bool as_multi, const Turn& turn) {
     const Request::Command command{only.row, only.args.args(), only.db};
     part.commands = LocateCommands(turn.topology(), {&command, 1}, {}, true, command_->protocol);
   }
-  std::make_shared<GroupRun>(parts_, std::move(part))->Run(turn);
+  std::make_shared<CompoundExecutor>(deps_, std::move(part))->Run(turn);
 }
 
 void StagedRun::Refuse(const JobResult& result, const Turn& turn) {

@@ -61,10 +61,10 @@ constexpr uint64_t kNoClientBit = uint64_t{1} << 62;
 
 bool IsAbandoned(const Job& job) { return job.is_abandoned != nullptr && job.is_abandoned(); }
 
-bool GivesWay(const Job& job) { return job.needs->gives_way; }
+bool IsNoWait(const Job& job) { return job.needs->no_wait; }
 
-const JobResult& GaveWay() {
-  static const JobResult kResult = JobResult::Failed({FailureReason::kGaveWay});
+const JobResult& NoWaitAbort() {
+  static const JobResult kResult = JobResult::Failed({FailureReason::kNoWaitAbort});
   return kResult;
 }
 
@@ -84,31 +84,31 @@ size_t CountChangedKeys(const GroupKeys& keys, std::span<const Change> changes) 
 
 }  // namespace
 
-TransactionRun::TransactionRun(const CoordinatorParts& parts, Admit admit, std::vector<Job> jobs,
+TransactionRun::TransactionRun(const CoordinatorDeps& deps, Admit admit, std::vector<Job> jobs,
                                const Turn& turn)
-    : parts_(parts),
+    : deps_(deps),
       admit_(std::move(admit)),
       jobs_(std::move(jobs)),
       terms_(jobs_.front().Part(jobs_.front().commands, nullptr)),
       reads_(jobs_, turn.topology()) {
   SLOW_CHECK(std::all_of(jobs_.begin() + 1, jobs_.end(),
                          [this](const Job& each) { return MayRunTogether(jobs_.front(), each); }));
-  if (jobs_.size() > 1) terms_.connection = parts.ids.Next() | kNoClientBit;
+  if (jobs_.size() > 1) terms_.connection = deps.ids.Next() | kNoClientBit;
   for (const Job& each : jobs_) terms_.deadline_ms = std::max(terms_.deadline_ms, each.deadline_ms);
 }
 
 void TransactionRun::Start(const Turn& turn) {
   CHECK(phase_ == Phase::kIdle);
   // The events `new` and `expired` depend on what a key held.
-  if ((parts_.channels.wanted_events() & (EventBit('n') | EventBit('x'))) == 0)
-    reads_.MarkBlindKeys(jobs_, parts_.settings.rules);
-  reads_.MarkOutlines(jobs_, parts_.settings.rules, *turn.view);
+  if ((deps_.channels.wanted_events() & (EventBit('n') | EventBit('x'))) == 0)
+    reads_.MarkBlindKeys(jobs_, deps_.settings.rules);
+  reads_.MarkOutlines(jobs_, deps_.settings.rules, *turn.view);
   // A wide segment may queue for one key, such as that of a list.
   const auto is_contended = [&](const std::string& key) {
-    return parts_.contended.Has(key, turn.now_ms);
+    return deps_.contended.Has(key, turn.now_ms);
   };
   const bool competes = std::ranges::count_if(reads_.keys().record_keys(), is_contended) > 1;
-  if (competes && Dismiss(GivesWay, GaveWay(), turn)) return Restart(turn);
+  if (competes && Dismiss(IsNoWait, NoWaitAbort(), turn)) return Restart(turn);
   Read(turn);
 }
 
@@ -125,11 +125,12 @@ void TransactionRun::Ask(Part::Step step, std::vector<size_t> keys, Next next, c
   asked_ms_ = turn.now_ms;
   PartSender::Plan plan{step, reads_.keys().all(), std::move(keys), decision_.key()};
   // A lock lasts until the deadline of the job that has taken it.
-  Effort work = effort();
-  work.holds_keys = step == Part::Step::kLock || step == Part::Step::kTryLock;
-  if (work.holds_keys) work.late_ms += 2 * worker_ms_;
-  if (work.holds_keys || work.transaction_keys > 0 || work.value_bytes > 0 || late_ms_ > 0)
-    plan.each = work;
+  RequestCost step_cost = cost();
+  step_cost.holds_keys = step == Part::Step::kLock || step == Part::Step::kTryLock;
+  if (step_cost.holds_keys) step_cost.late_ms += 2 * worker_ms_;
+  if (step_cost.holds_keys || step_cost.transaction_keys > 0 || step_cost.value_bytes > 0 ||
+      late_ms_ > 0)
+    plan.each = step_cost;
   if (step == Part::Step::kPause || phase_ == Phase::kValidating)
     plan.ticket = attempt_.pause_ticket;
   if (Part::OnlyReads(step) && jobs_.size() == 1 && jobs_.front().commands->is_segment)
@@ -141,7 +142,7 @@ void TransactionRun::Ask(Part::Step step, std::vector<size_t> keys, Next next, c
   } else if (turn.view->peer_version() >= kOutlinesVersion) {
     const bool borrows = failed_borrowings_ < kFailedBorrowingsMax &&
                          reads_.size() <= kOwnKeysMax && !jobs_.front().needs->is_slow;
-    borrowed = std::make_shared<BorrowedStrings>(parts_.stripes, parts_.settings);
+    borrowed = std::make_shared<BorrowedStrings>(deps_.stripes, deps_.settings);
     for (const size_t key : plan.keys) {
       if (borrows && reads_.detail(key) == Detail::kValue)
         borrowed->Consider(reads_.keys()[key], *turn.view);
@@ -153,7 +154,7 @@ void TransactionRun::Ask(Part::Step step, std::vector<size_t> keys, Next next, c
   auto hear = [self = shared_from_this(), step, next, borrowed, bytes_max = plan.bytes_max](
                   Votes&& votes, const Turn& then) {
     self->after_ = std::max(self->after_, votes.after);
-    if (votes.bytes > bytes_max) return self->Fail(GaveWay(), then);
+    if (votes.bytes > bytes_max) return self->Fail(NoWaitAbort(), then);
     if (votes.failure.has_value()) {
       if (IsErrorReply(votes.failure->reply, kOutOfMemory))
         return self->OnFull(votes.failed_keys, then);
@@ -170,7 +171,7 @@ void TransactionRun::Ask(Part::Step step, std::vector<size_t> keys, Next next, c
     }
     lacking.empty() ? ((*self).*next)(std::move(votes), then) : self->OnNotBorrowed(lacking, then);
   };
-  std::make_shared<PartSender>(parts_.router, parts_.settings.rules, terms_, std::move(plan),
+  std::make_shared<PartSender>(deps_.router, deps_.settings.rules, terms_, std::move(plan),
                                std::move(hear))
       ->Start(turn);
 }
@@ -178,7 +179,7 @@ void TransactionRun::Ask(Part::Step step, std::vector<size_t> keys, Next next, c
 void TransactionRun::Describe(size_t key, Share::Key* share) const {
   const Change& change = share->change = computation_->changes()[key];
   const bool is_checked =
-      !Sabotaged(parts_.settings.rules.keep_unchanged) || change.what == Change::What::kNone;
+      !Sabotaged(deps_.settings.rules.keep_unchanged) || change.what == Change::What::kNone;
   if (is_checked && !reads_.is_blind(key))
     share->seen = WatchedState::Of(reads_.records()[key], computed_ms_);
   // A page changes with its root, which tells whose it is.
@@ -197,7 +198,7 @@ bool TransactionRun::is_large() const {
   return reads_.size() > kQuickBatchKeysMax || std::ranges::any_of(jobs_, IsLarge);
 }
 
-Effort TransactionRun::effort() const {
+RequestCost TransactionRun::cost() const {
   uint64_t bytes = 0;
   for (const Record& record : reads_.records()) {
     for (const Version& version : record.versions) bytes += version.payload.size();
@@ -213,7 +214,7 @@ Effort TransactionRun::effort() const {
 
 bool TransactionRun::IsLeased(size_t key, const Turn& turn) const {
   return reads_.size() <= kOwnKeysMax &&
-         parts_.own_copy.IsLeasedAs(reads_.keys()[key], reads_.records()[key], computed_ms_, turn);
+         deps_.own_copy.IsLeasedAs(reads_.keys()[key], reads_.records()[key], computed_ms_, turn);
 }
 
 // With locks it must not wait: those that have the room may want them.
@@ -247,7 +248,7 @@ void TransactionRun::Read(const Turn& turn) {
   const bool locks_all = conflicts_ >= (RunsAlone(jobs_.front()) ? 1 : kLocksAllAfter);
   for (const std::string& key : reads_.keys().record_keys()) {
     if (attempt_.pause_ticket != 0) break;
-    if (locks_all || (!jobs_.front().needs->is_slow && parts_.contended.Has(key, turn.now_ms)))
+    if (locks_all || (!jobs_.front().needs->is_slow && deps_.contended.Has(key, turn.now_ms)))
       slots.insert(SplitRecordKey(key)->slot);
   }
   std::vector<size_t> elsewhere;
@@ -257,7 +258,7 @@ void TransactionRun::Read(const Turn& turn) {
       attempt_.to_lock.push_back(key);
     } else if (is_unread(key)) {
       auto own =
-          reads_.size() <= kOwnKeysMax ? parts_.own_copy.DecidedRecord(name, turn) : std::nullopt;
+          reads_.size() <= kOwnKeysMax ? deps_.own_copy.DecidedRecord(name, turn) : std::nullopt;
       own.has_value() ? reads_.Set(key, *std::move(own)) : elsewhere.push_back(key);
     }
   }
@@ -270,7 +271,7 @@ void TransactionRun::OnRead(Votes&& votes, const Turn& turn) {
     reads_.Set(key, std::move(record), votes.records.size() == 1);
   if (attempt_.to_lock.empty()) return Compute(turn);
   if (MayPause(turn)) return Pause(turn);
-  decision_.Open(ExtraTimeMs(effort(), turn) + 2 * worker_ms_, turn);
+  decision_.Open(ExtraTimeMs(cost(), turn) + 2 * worker_ms_, turn);
   Ask(Part::Step::kLock, std::exchange(attempt_.to_lock, {}), &TransactionRun::OnLocked, turn);
 }
 
@@ -281,14 +282,14 @@ void TransactionRun::OnLocked(Votes&& votes, const Turn& turn) {
     reads_.Set(key, std::move(record));
     // Jobs have gathered, so the key is still in demand.
     const std::string& name = reads_.keys()[key];
-    if (jobs_.size() > 1 && parts_.contended.Has(name, turn.now_ms))
-      parts_.contended.Note(name, turn.now_ms);
+    if (jobs_.size() > 1 && deps_.contended.Has(name, turn.now_ms))
+      deps_.contended.Note(name, turn.now_ms);
   }
   // Those that it has waited for may have written its other keys, too.
   const bool has_waited = attempt_.discoveries == 0 && reads_.size() <= kOwnKeysMax;
   for (size_t key = 0; has_waited && key < reads_.size(); ++key) {
     if (reads_.is_blind(key)) continue;
-    std::optional<Record> own = parts_.own_copy.DecidedRecord(reads_.keys()[key], turn);
+    std::optional<Record> own = deps_.own_copy.DecidedRecord(reads_.keys()[key], turn);
     if (own.has_value() && !KnowsNoMoreThan(*own, reads_.records()[key].context) &&
         KnowsNoMoreThan(reads_.records()[key], own->context))
       reads_.Set(key, *std::move(own));
@@ -298,15 +299,15 @@ void TransactionRun::OnLocked(Votes&& votes, const Turn& turn) {
 }
 
 // The script may have used its listings already, so the key must not correct them.
-std::optional<Record> TransactionRun::DiscoverOwn(Job& job, const ScriptWants::Key& key,
+std::optional<Record> TransactionRun::DiscoverOwn(Job& job, const MissingInputs::Key& key,
                                                   const std::string& record_key, const Turn& turn) {
   const ScriptQueries* const queries = job.needs->queries.get();
   const bool has_room = KeyCountOf(job) < (queries == nullptr ? Share::kKeysMax : kListedKeysMax) &&
                         reads_.size() + computation_->discovered().size() < kOwnKeysMax;
-  if (!has_room || parts_.contended.Has(record_key, turn.now_ms)) return {};
-  std::optional<Record> own = parts_.own_copy.DecidedRecord(record_key, turn);
+  if (!has_room || deps_.contended.Has(record_key, turn.now_ms)) return {};
+  std::optional<Record> own = deps_.own_copy.DecidedRecord(record_key, turn);
   if (!own.has_value()) return {};
-  if (queries != nullptr && !Sabotaged(parts_.settings.rules.discover_listed)) {
+  if (queries != nullptr && !Sabotaged(deps_.settings.rules.discover_listed)) {
     const Version* const live = NewestLive(*own, computed_ms_);
     const uint64_t cursor = CursorOfKey(turn.topology(), key.name);
     if (live == nullptr || !queries->IsInAllListings(cursor, key.name, key.db, live->kind))
@@ -320,8 +321,8 @@ void TransactionRun::Compute(const Turn& turn) {
   Enter(Phase::kComputing, {Phase::kReading, Phase::kValidating});
   SLOW_CHECK(reads_.Where([this](size_t key) { return reads_.is_unread(key); }).empty());
   computed_ms_ = turn.time_ms;
-  computation_ = std::make_shared<Computation>(parts_, jobs_, reads_.keys(), turn);
-  if (!Sabotaged(parts_.settings.rules.fetch_on_demand))
+  computation_ = std::make_shared<Computation>(deps_, jobs_, reads_.keys(), turn);
+  if (!Sabotaged(deps_.settings.rules.fetch_on_demand))
     computation_->set_outlines(reads_.Where([this](size_t key) { return reads_.LacksValue(key); }));
   if (computation_->needs_worker()) {
     const auto go_on = [self = shared_from_this(), begun_ms = turn.now_ms](const Turn& then) {
@@ -329,9 +330,9 @@ void TransactionRun::Compute(const Turn& turn) {
       ExtendDeadline(&self->terms_.deadline_ms, then);
       self->OnComputed(then);
     };
-    return computation_->RunBeside(reads_.records(), parts_.waits, go_on, turn);
+    return computation_->RunOnWorker(reads_.records(), deps_.waits, go_on, turn);
   }
-  const auto discover = [&](size_t job, const ScriptWants::Key& key,
+  const auto discover = [&](size_t job, const MissingInputs::Key& key,
                             const std::string& record_key) {
     return DiscoverOwn(jobs_[job], key, record_key, turn);
   };
@@ -372,35 +373,38 @@ void TransactionRun::OnComputed(const Turn& turn) {
 
 // A job that is by itself and misses keys for the first time may find others waiting for them, so
 // it goes through the queue again.
-bool TransactionRun::MayDiscover(const Job& job, const ScriptWants& wants) const {
+bool TransactionRun::MayDiscover(const Job& job, const MissingInputs& missing_inputs) const {
   if (IsLarge(job) && job.needs->is_long) return attempt_.discoveries < kDiscoveriesOfWriterMax;
   const bool is_first_miss = jobs_.size() == 1 && restarts_ == 0 && job.needs->keys.empty();
   const bool writes = computation_->has_begun_to_write();
-  return wants.AreOnlyKeys() && job.needs->queries == nullptr && (writes || !job.needs->is_slow) &&
-         !is_first_miss &&
+  return missing_inputs.AreOnlyKeys() && job.needs->queries == nullptr &&
+         (writes || !job.needs->is_slow) && !is_first_miss &&
          attempt_.discoveries < (writes ? kDiscoveriesOfWriterMax : kDiscoveriesMax) &&
-         KeyCountOf(job) + wants.keys.size() <= Share::kKeysMax && reads_.size() < kOwnKeysMax;
+         KeyCountOf(job) + missing_inputs.keys.size() <= Share::kKeysMax &&
+         reads_.size() < kOwnKeysMax;
 }
 
 void TransactionRun::Discover(const Turn& turn) {
   CHECK(computation_->is_void());
-  std::vector<ScriptWants::Key> wanted;
+  std::vector<MissingInputs::Key> wanted;
   for (size_t i = 0; i < jobs_.size(); ++i)
-    std::ranges::copy(computation_->wants(i).keys, std::back_inserter(wanted));
+    std::ranges::copy(computation_->missing_inputs(i).keys, std::back_inserter(wanted));
   ExtendDeadline(&terms_.deadline_ms, turn);
   if (reads_.WantValues(wanted, turn.topology())) return Read(turn);
   const size_t known = reads_.size();
   std::vector<Job> staying;
   std::vector<std::pair<Job::Then, JobResult>> leaving;
   for (size_t i = 0; i < jobs_.size(); ++i) {
-    const ScriptWants& wants = computation_->wants(i);
-    if (!wants.empty() && !MayDiscover(jobs_[i], wants)) {
-      leaving.emplace_back(std::move(jobs_[i].then), JobResult{Outcome::kWants, 0, wants.Encode()});
+    const MissingInputs& missing_inputs = computation_->missing_inputs(i);
+    if (!missing_inputs.empty() && !MayDiscover(jobs_[i], missing_inputs)) {
+      leaving.emplace_back(std::move(jobs_[i].then),
+                           JobResult{Outcome::kWants, 0, missing_inputs.Encode()});
       continue;
     }
-    jobs_[i].needs->AddKeys(wants.keys);
-    for (const ScriptWants::Key& key : wants.keys) reads_.Add(key, turn.topology());
-    attempt_.found.insert(attempt_.found.end(), wants.keys.begin(), wants.keys.end());
+    jobs_[i].needs->AddKeys(missing_inputs.keys);
+    for (const MissingInputs::Key& key : missing_inputs.keys) reads_.Add(key, turn.topology());
+    attempt_.found.insert(attempt_.found.end(), missing_inputs.keys.begin(),
+                          missing_inputs.keys.end());
     staying.push_back(std::move(jobs_[i]));
   }
   jobs_ = std::move(staying);
@@ -418,7 +422,7 @@ void TransactionRun::Validate(const Turn& turn) {
   if (AwaitsRoom(&TransactionRun::Validate)) return;
   Enter(Phase::kValidating, {Phase::kComputing});
   CHECK(!computation_->writes());
-  const Rules& rules = parts_.settings.rules;
+  const Rules& rules = deps_.settings.rules;
   if (computation_->was_killed() || Sabotaged(rules.look_twice) ||
       (attempt_.pause_ticket != 0 && Sabotaged(rules.validate_paused)))
     return Finish(turn);
@@ -457,27 +461,27 @@ void TransactionRun::Prepare(const Turn& turn) {
   CHECK(attempt_.prepared_keys == 0);
   Resume({}, turn);
   if (MeetsFlush()) return RestartAfterFlush(turn);
-  const bool is_extended = parts_.timeout_extension.MoreMs(turn.now_ms) > 0;
+  const bool is_extended = deps_.timeout_extension.MoreMs(turn.now_ms) > 0;
   if (is_extended && reads_.size() > kNarrowKeysMax)
     late_ms_ = std::max(late_ms_, kExtendedTimeouts * turn.timeout_ms);
   const auto needs_decision = [this](const Job& each) {
     if (each.needs->locked_until_ms != nullptr) return true;
     const Commands::Command* const single = each.commands->single();
-    return single != nullptr && IsDecidedPop(*single->row, parts_.settings.rules);
+    return single != nullptr && IsDecidedPop(*single->row, deps_.settings.rules);
   };
   const bool is_one_share = reads_.size() <= Share::kKeysMax &&
                             turn.view->CommonVnode(reads_.keys().record_keys()).has_value();
   // A flush on the way would end a tree that was named here, and leave the share's other keys.
   const auto is_new_page = [this](size_t key) {
     return IsPageKey(reads_.keys()[key]) && reads_.records()[key].empty() &&
-           !Sabotaged(parts_.settings.rules.date_new_trees);
+           !Sabotaged(deps_.settings.rules.date_new_trees);
   };
   if (!decision_.is_open() && (!is_one_share || !reads_.Where(is_new_page).empty() ||
                                std::ranges::any_of(jobs_, needs_decision)))
-    decision_.Open(ExtraTimeMs(effort(), turn), turn);
-  if (!is_one_share) terms_.writer = parts_.events.TagParts(writer_);
+    decision_.Open(ExtraTimeMs(cost(), turn), turn);
+  if (!is_one_share) terms_.writer = deps_.events.TagParts(writer_);
   const bool checks_room = turn.view->peer_version() >= kOutlinesVersion &&
-                           !Sabotaged(parts_.settings.rules.shares_need_room);
+                           !Sabotaged(deps_.settings.rules.shares_need_room);
   attempt_.needs_room = reads_.KeysOf(
       jobs_, [=](const Job& job) { return checks_room && NeedsRoom(job); }, turn.topology());
   std::vector<size_t> keys;
@@ -485,10 +489,10 @@ void TransactionRun::Prepare(const Turn& turn) {
     const bool is_written = computation_->changes()[key].what != Change::What::kNone;
     (is_one_share || is_written || !IsLeased(key, turn) ? keys : attempt_.leased).push_back(key);
   }
-  Ask(Part::Step::kPrepare, std::move(keys), &TransactionRun::OnPrepared, turn);
+  Ask(Part::Step::kPrepare, std::move(keys), &TransactionRun::OnPrepareVotes, turn);
 }
 
-void TransactionRun::OnPrepared(Votes&& votes, const Turn& turn) {
+void TransactionRun::OnPrepareVotes(Votes&& votes, const Turn& turn) {
   CHECK(phase_ == Phase::kPreparing);
   attempt_.prepared_keys += votes.yes_keys;
   if (!decision_.is_open()) return Finish(turn);
@@ -497,18 +501,18 @@ void TransactionRun::OnPrepared(Votes&& votes, const Turn& turn) {
   std::vector<size_t> unleased;
   for (const size_t key : std::exchange(attempt_.leased, {}))
     (IsLeased(key, turn) ? attempt_.leased : unleased).push_back(key);
-  if (!unleased.empty() && !Sabotaged(parts_.settings.rules.check_reads))
-    return Ask(Part::Step::kPrepare, std::move(unleased), &TransactionRun::OnPrepared, turn);
+  if (!unleased.empty() && !Sabotaged(deps_.settings.rules.check_reads))
+    return Ask(Part::Step::kPrepare, std::move(unleased), &TransactionRun::OnPrepareVotes, turn);
   // Within one database, the primaries see to it that all shares are on the same side of a flush.
   if (MeetsFlush() && !std::has_single_bit(Dbs())) return RestartAfterFlush(turn);
   // However long it has waited: to run out of time now would leave the outcome unknown.
   ExtendDeadline(&terms_.deadline_ms, turn);
-  if (Dismiss(IsAbandoned, GaveWay(), turn) || DismissUnlocked(turn)) return Restart(turn);
+  if (Dismiss(IsAbandoned, NoWaitAbort(), turn) || DismissUnlocked(turn)) return Restart(turn);
   const auto hear = [self = shared_from_this()](CommitRecord::Result result, const Turn& then) {
     self->OnDecided(result, then);
   };
   // "Done" is written only when every key is prepared, or was only read and is still leased.
-  const Rules& rules = parts_.settings.rules;
+  const Rules& rules = deps_.settings.rules;
   CHECK(attempt_.prepared_keys + attempt_.leased.size() == reads_.size() ||
         Excused(rules.prepare_all) || Excused(rules.check_reads));
   Enter(Phase::kDeciding, {Phase::kPreparing});
@@ -529,7 +533,7 @@ void TransactionRun::OnDecided(CommitRecord::Result result, const Turn& turn) {
     case CommitRecord::Result::kAborted:
       return RestartWithMoreTime(turn);
     case CommitRecord::Result::kExpired:
-      if (restarts_ < parts_.settings.request_timeouts_max) return Restart(turn);
+      if (restarts_ < deps_.settings.request_timeouts_max) return Restart(turn);
       [[fallthrough]];
     case CommitRecord::Result::kRefused:
       return Fail(NoQuorumFor(terms_, turn), turn);
@@ -544,7 +548,7 @@ void TransactionRun::TellVerdict(bool is_committed, const Turn& turn) {
   if (const uint64_t tag = std::exchange(terms_.writer, writer_); tag != writer_) {
     const uint64_t keys =
         is_committed ? CountChangedKeys(reads_.keys(), computation_->changes()) : kPartsDropped;
-    parts_.events.TellEndOfParts(tag, decision_.is_open() ? keys : 0, turn);
+    deps_.events.TellEndOfParts(tag, decision_.is_open() ? keys : 0, turn);
   }
   decision_.Close(reads_.keys().record_keys(), is_committed, turn);
 }
@@ -557,13 +561,13 @@ void TransactionRun::TellVerdict(bool is_committed, const Turn& turn) {
 void TransactionRun::AwaitPrimaries(const Turn& turn) {
   CHECK(phase_ == Phase::kCommitted);
   const std::string_view args[] = {"dbsize"};
-  const Request request{.row = parts_.commands.Find(args[0]),
+  const Request request{.row = deps_.commands.Find(args[0]),
                         .args = args,
                         .consistency = &terms_.consistency,
-                        .deadline_ms = turn.now_ms + ExtraTimeMs(effort(), turn)};
+                        .deadline_ms = turn.now_ms + ExtraTimeMs(cost(), turn)};
   const auto end = [self = shared_from_this()](const std::string&, const Failure&,
                                                const Turn& then) { self->Finish(then); };
-  parts_.keyspace.Submit(request, turn, end);
+  deps_.keyspace.Submit(request, turn, end);
 }
 
 void TransactionRun::Finish(const Turn& turn) {
@@ -574,13 +578,13 @@ void TransactionRun::Finish(const Turn& turn) {
   const auto answer = [this, self = shared_from_this()](uint64_t after, const Turn& then) {
     for (size_t i = 0; i < jobs_.size(); ++i) {
       JobResult result = computation_->End(i, std::max(after, after_), then);
-      TellNotifications(parts_.channels, computation_->events(i), then.topology().databases(),
-                        jobs_[i].client_loop, then.out, parts_.events.DeliveryIn(*then.view));
+      TellNotifications(deps_.channels, computation_->events(i), then.topology().databases(),
+                        jobs_[i].client_loop, then.out, deps_.events.DeliveryIn(*then.view));
       jobs_[i].then(std::move(result), then);
     }
   };
   ExtendDeadline(&terms_.deadline_ms, turn);
-  parts_.router.site_barrier().Await(attempt_.prepared, terms_.deadline_ms, answer, turn);
+  deps_.router.site_barrier().Await(attempt_.prepared, terms_.deadline_ms, answer, turn);
 }
 
 void TransactionRun::Fail(const JobResult& result, const Turn& turn) {
@@ -589,7 +593,7 @@ void TransactionRun::Fail(const JobResult& result, const Turn& turn) {
   TellVerdict(false, turn);
   for (size_t i = 0; i < jobs_.size(); ++i) {
     if (result.outcome == Outcome::kUnknown)
-      parts_.events.TellEventsOfUnknown(computation_->events(i), turn.loop, turn);
+      deps_.events.TellEventsOfUnknown(computation_->events(i), turn.loop, turn);
     jobs_[i].then(JobResult(result), turn);
   }
 }
@@ -603,27 +607,27 @@ uint16_t TransactionRun::Dbs() const {
 }
 
 bool TransactionRun::MeetsFlush() const {
-  const uint16_t dbs = parts_.flushes.HeldOrFlushedSince(flushes_);
-  return dbs != 0 && (dbs & Dbs()) != 0 && !Sabotaged(parts_.settings.rules.flush_reads);
+  const uint16_t dbs = deps_.flushes.HeldOrFlushedSince(flushes_);
+  return dbs != 0 && (dbs & Dbs()) != 0 && !Sabotaged(deps_.settings.rules.flush_reads);
 }
 
 bool TransactionRun::DismissUnlocked(const Turn& turn) {
   const auto is_unlocked = [&](const Job& job) {
     const auto& until_ms = job.needs->locked_until_ms;
     return until_ms != nullptr && until_ms->load() <= turn.arrived_ms &&
-           !Sabotaged(parts_.settings.rules.check_lock);
+           !Sabotaged(deps_.settings.rules.check_lock);
   };
-  return Dismiss(is_unlocked, GaveWay(), turn);
+  return Dismiss(is_unlocked, NoWaitAbort(), turn);
 }
 
 // This is no contention, so its keys need no locks.
 void TransactionRun::RestartAfterFlush(const Turn& turn) {
   TellVerdict(false, turn);
-  if ((parts_.flushes.holds().dbs() & Dbs()) != 0) {
-    return parts_.waits.UntilTick(
+  if ((deps_.flushes.holds().dbs() & Dbs()) != 0) {
+    return deps_.waits.UntilTick(
         [self = shared_from_this()](const Turn& then) { self->RestartAfterFlush(then); });
   }
-  flushes_ = parts_.flushes.count();
+  flushes_ = deps_.flushes.count();
   for (size_t key = 0; key < reads_.size(); ++key) {
     if (!reads_.is_blind(key)) reads_.Forget(key);
   }
@@ -637,16 +641,16 @@ void TransactionRun::OnConflict(std::span<const size_t> keys, const Turn& turn) 
   const auto is_blind = [this](size_t key) { return reads_.is_blind(key); };
   if (std::ranges::any_of(keys, is_blind)) {
     for (const size_t key : reads_.Where(is_blind))
-      parts_.contended.Note(reads_.keys()[key], turn.now_ms);
+      deps_.contended.Note(reads_.keys()[key], turn.now_ms);
   }
   for (const size_t key : keys) {
-    parts_.contended.Note(reads_.keys()[key], turn.now_ms);
+    deps_.contended.Note(reads_.keys()[key], turn.now_ms);
     if (!is_blind(key)) reads_.Forget(key);
   }
   ++conflicts_;
   // Others have got on, so the cluster works, and to wait for them is no reason to fail.
   if (restarts_ < Computation::kTriesMax) ExtendDeadline(&terms_.deadline_ms, turn);
-  Dismiss(GivesWay, GaveWay(), turn);
+  Dismiss(IsNoWait, NoWaitAbort(), turn);
   Restart(turn);
 }
 
@@ -668,8 +672,7 @@ void TransactionRun::OnFailure(const JobResult& result, std::span<const size_t> 
   // One attempt with so many keys may outlast all timeouts of a request.
   if (is_unknown && reads_.size() > kOwnKeysMax && restarts_ < kLongRestartsMax)
     ExtendDeadline(&terms_.deadline_ms, turn);
-  if (is_unknown && parts_.router.timeouts().HasTime(terms_, turn))
-    return RestartWithMoreTime(turn);
+  if (is_unknown && deps_.router.timeouts().HasTime(terms_, turn)) return RestartWithMoreTime(turn);
   const auto has_key = [&](const Job& job) { return HasAnyKey(job, keys, turn); };
   const bool lacks_quorum =
       result.failure.lacks_quorum() && result.failure.reason != FailureReason::kInDoubt;
@@ -705,8 +708,8 @@ bool TransactionRun::Dismiss(absl::FunctionRef<bool(const Job&)> leaves, const J
 // The same time would run out again under the same load. A dead node is no sign of load.
 void TransactionRun::RestartWithMoreTime(const Turn& turn) {
   const uint64_t took_ms = turn.now_ms - std::min(turn.now_ms, asked_ms_);
-  if (took_ms >= parts_.settings.doubt_ms && (restarts_ > 0 || turn.view->are_all_alive()) &&
-      !Sabotaged(parts_.settings.rules.lengthen_attempts))
+  if (took_ms >= deps_.settings.doubt_ms && (restarts_ > 0 || turn.view->are_all_alive()) &&
+      !Sabotaged(deps_.settings.rules.lengthen_attempts))
     late_ms_ = std::min(std::max(late_ms_, kTimePerLateStep * took_ms),
                         kLateTimeoutsMax * turn.timeout_ms);
   Restart(turn);
@@ -722,8 +725,8 @@ void TransactionRun::Restart(const Turn& turn) {
   // A name that a script has built from a counter is another's by now, and to queue for it would
   // only take time. A key that is found a second time stays.
   std::erase_if(attempt_.found,
-                [this](const ScriptWants::Key& key) { return dropped_.contains(key); });
-  for (const ScriptWants::Key& key : attempt_.found) {
+                [this](const MissingInputs::Key& key) { return dropped_.contains(key); });
+  for (const MissingInputs::Key& key : attempt_.found) {
     for (Job& each : jobs_) each.needs->DropKey(key);
     dropped_.insert(key);
   }
@@ -731,7 +734,7 @@ void TransactionRun::Restart(const Turn& turn) {
   reads_.Rebuild(jobs_, turn.topology());
   const uint64_t backoff_ms = restarts_ <= kLocksAllAfter
                                   ? 0
-                                  : Hash64(std::to_string(turn.steady_us), parts_.clock.actor()) %
+                                  : Hash64(std::to_string(turn.steady_us), deps_.clock.actor()) %
                                         std::min(restarts_, kBackoffMsMax);
   ReadAt(turn.now_ms + backoff_ms, turn);
 }
@@ -739,7 +742,7 @@ void TransactionRun::Restart(const Turn& turn) {
 void TransactionRun::ReadAt(uint64_t at_ms, const Turn& turn) {
   CHECK(!decision_.is_open());
   if (turn.now_ms >= at_ms) return Read(turn);
-  parts_.waits.UntilTick(
+  deps_.waits.UntilTick(
       [self = shared_from_this(), at_ms](const Turn& then) { self->ReadAt(at_ms, then); });
 }
 

@@ -44,8 +44,7 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
   using Admit = std::function<bool(const std::shared_ptr<const size_t>& ticket, Waits::Then then)>;
 
   // REQUIRES: the jobs MayRunTogether
-  TransactionRun(const CoordinatorParts& parts, Admit admit, std::vector<Job> jobs,
-                 const Turn& turn);
+  TransactionRun(const CoordinatorDeps& deps, Admit admit, std::vector<Job> jobs, const Turn& turn);
 
   void Start(const Turn& turn);
 
@@ -69,7 +68,7 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
   void Describe(size_t key, Share::Key* share) const;  // to be prepared
   bool HasAnyKey(const Job& job, std::span<const size_t> keys, const Turn& turn) const;
   bool is_large() const;
-  Effort effort() const;
+  RequestCost cost() const;
   bool IsLeased(size_t key, const Turn& turn) const;
 
   // --- read
@@ -83,18 +82,18 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
   void OnPaused(Votes&& votes, const Turn& turn);
   // The primaries of `validated` are told by the validation.
   void Resume(std::span<const size_t> validated, const Turn& turn);
-  std::optional<Record> DiscoverOwn(Job& job, const ScriptWants::Key& key,
+  std::optional<Record> DiscoverOwn(Job& job, const MissingInputs::Key& key,
                                     const std::string& record_key, const Turn& turn);
   void Compute(const Turn& turn);
   void OnComputed(const Turn& turn);
-  bool MayDiscover(const Job& job, const ScriptWants& wants) const;
+  bool MayDiscover(const Job& job, const MissingInputs& missing_inputs) const;
   void Discover(const Turn& turn);
 
   // --- prepare, or validate
   void Validate(const Turn& turn);
   void OnValidated(Votes&& votes, const Turn& turn);
   void Prepare(const Turn& turn);
-  void OnPrepared(Votes&& votes, const Turn& turn);
+  void OnPrepareVotes(Votes&& votes, const Turn& turn);
 
   // --- decide
   void OnDecided(CommitRecord::Result result, const Turn& turn);
@@ -123,14 +122,14 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
   void Restart(const Turn& turn);
   void ReadAt(uint64_t at_ms, const Turn& turn);
 
-  const CoordinatorParts& parts_;
+  const CoordinatorDeps& deps_;
   const Admit admit_;
   std::shared_ptr<const size_t> ticket_;
   std::vector<Job> jobs_;                  // that have not ended
   Job terms_;                              // of its parts
   const uint64_t writer_ = terms_.writer;  // of its jobs
   ReadSet reads_;
-  CommitRecord decision_{parts_};
+  CommitRecord decision_{deps_};
   Phase phase_ = Phase::kIdle;
   uint32_t restarts_ = 0;
   uint32_t conflicts_ = 0;  // that have caused some of them
@@ -138,10 +137,10 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
   uint64_t late_ms_ = 0;    // extra time, since an attempt has run out of it
   uint32_t failed_validations_ = 0;
   uint32_t failed_borrowings_ = 0;
-  uint32_t pauses_ = 0;                        // attempts with one
-  uint32_t flushes_ = parts_.flushes.count();  // before its records were read
-  absl::btree_set<ScriptWants::Key> dropped_;  // keys that earlier attempts have found
-  uint64_t after_ = 0;                         // see JobResult
+  uint32_t pauses_ = 0;                          // attempts with one
+  uint32_t flushes_ = deps_.flushes.count();     // before its records were read
+  absl::btree_set<MissingInputs::Key> dropped_;  // keys that earlier attempts have found
+  uint64_t after_ = 0;                           // see JobResult
 
   // Of the last run of the commands.
   std::shared_ptr<Computation> computation_;
@@ -153,7 +152,7 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
     uint64_t pause_ticket = 0;   // 0: it has paused nothing
     std::vector<size_t> paused;  // keys whose writes are still to be resumed
     uint32_t discoveries = 0;
-    std::vector<ScriptWants::Key> found;
+    std::vector<MissingInputs::Key> found;
     std::vector<size_t> leased;  // keys that are only read, and have no share
     std::vector<SiteBarrier::Group> prepared;
     size_t prepared_keys = 0;

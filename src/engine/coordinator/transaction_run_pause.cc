@@ -35,14 +35,14 @@ bool TransactionRun::MayPause(const Turn& turn) const {
            (CannotWrite(job) || (job.needs->queries != nullptr && failed_validations_ > 0));
   };
   return pauses_ < kPausedAttemptsMax && reads_.size() <= kPausingKeysMax &&
-         turn.view->peer_version() >= kPausesVersion && parts_.own_copy.UsesLeases(turn) &&
-         std::ranges::all_of(jobs_, fits) && !Sabotaged(parts_.settings.rules.pause_writes);
+         turn.view->peer_version() >= kPausesVersion && deps_.own_copy.UsesLeases(turn) &&
+         std::ranges::all_of(jobs_, fits) && !Sabotaged(deps_.settings.rules.pause_writes);
 }
 
 void TransactionRun::Pause(const Turn& turn) {
   CHECK(attempt_.pause_ticket == 0);
   ++pauses_;
-  const uint64_t random = Hash64(std::to_string(parts_.ids.Next()), parts_.clock.actor());
+  const uint64_t random = Hash64(std::to_string(deps_.ids.Next()), deps_.clock.actor());
   attempt_.pause_ticket =
       (turn.time_ms + 1) << kTicketRandomBits | random >> (64 - kTicketRandomBits);
   attempt_.paused = std::exchange(attempt_.to_lock, {});
@@ -58,7 +58,7 @@ void TransactionRun::OnPauseRefused(const Turn& turn) {
 void TransactionRun::OnPaused(Votes&& votes, const Turn& turn) {
   CHECK(phase_ == Phase::kReading);
   for (auto& [key, record] : votes.records) {
-    parts_.own_copy.NoteDecided(reads_.keys()[key], record, turn);
+    deps_.own_copy.NoteDecided(reads_.keys()[key], record, turn);
     reads_.Set(key, std::move(record));
   }
   Compute(turn);
@@ -70,7 +70,7 @@ void TransactionRun::Resume(std::span<const size_t> validated, const Turn& turn)
   std::vector<Peer> told;
   const auto is_first_of_primary = [&](size_t key) {
     const uint32_t vnode = turn.view->VnodeOfRecordKey(reads_.keys()[key]);
-    const Peer primary = parts_.router.PrimaryOf(vnode, *turn.view);
+    const Peer primary = deps_.router.PrimaryOf(vnode, *turn.view);
     const bool is_first = std::ranges::count(told, primary) == 0;
     if (is_first) told.push_back(primary);
     return is_first;
@@ -81,7 +81,7 @@ void TransactionRun::Resume(std::span<const size_t> validated, const Turn& turn)
   for (const size_t key : std::exchange(attempt_.paused, {})) {
     if (is_first_of_primary(key)) plan.keys.push_back(key);
   }
-  std::make_shared<PartSender>(parts_.router, parts_.settings.rules, terms_, std::move(plan),
+  std::make_shared<PartSender>(deps_.router, deps_.settings.rules, terms_, std::move(plan),
                                [](Votes&&, const Turn&) {})
       ->Start(turn);
 }

@@ -25,7 +25,7 @@ size_t WeightOf(const Job& job) {
 
 }  // namespace
 
-TransactionStarter::TransactionStarter(const CoordinatorParts& parts) : parts_(parts) {}
+TransactionStarter::TransactionStarter(const CoordinatorDeps& deps) : deps_(deps) {}
 
 void TransactionStarter::Start(std::vector<Job> jobs, const Turn& turn) {
   if (jobs.size() > 1 || !MayShare(jobs.front(), turn)) return Run(std::move(jobs), turn);
@@ -41,7 +41,7 @@ bool TransactionStarter::HasRoom() const {
     keys += *ticket;
   }
   return runs < 2 || keys < kDiscoveredKeysInFlightMax ||
-         Sabotaged(parts_.settings.rules.admit_discovered);
+         Sabotaged(deps_.settings.rules.admit_discovered);
 }
 
 bool TransactionStarter::Admit(const Ticket& ticket, Waits::Then then) {
@@ -79,7 +79,7 @@ void TransactionStarter::EndTurn(const Turn& turn) {
 bool TransactionStarter::MayShare(const Job& job, const Turn& turn) const {
   const Commands& commands = *job.commands;
   const auto is_contended = [&](const std::string& key) {
-    return parts_.contended.Has(key, turn.now_ms);
+    return deps_.contended.Has(key, turn.now_ms);
   };
   const auto has_majority = [&view = *turn.view](const std::string& key) {
     const ReplicaSet& replicas = view.ReplicasOf(view.VnodeOfRecordKey(key));
@@ -95,7 +95,7 @@ void TransactionStarter::Run(std::vector<Job> jobs, const Turn& turn) {
   const auto admit = [this](const Ticket& ticket, Waits::Then then) {
     return Admit(ticket, std::move(then));
   };
-  std::make_shared<TransactionRun>(parts_, admit, std::move(jobs), turn)->Start(turn);
+  std::make_shared<TransactionRun>(deps_, admit, std::move(jobs), turn)->Start(turn);
 }
 
 }  // namespace kindred

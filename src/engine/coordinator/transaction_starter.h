@@ -18,7 +18,7 @@
 #include <utility>
 #include <vector>
 
-#include "coordinator/coordinator_parts.h"
+#include "coordinator/coordinator_deps.h"
 #include "coordinator/group_job.h"
 #include "loop/waits.h"
 #include "request/turn.h"
@@ -28,8 +28,8 @@ namespace kindred {
 
 class TransactionStarter {
  public:
-  // `parts` outlives it.
-  explicit TransactionStarter(const CoordinatorParts& parts);
+  // `deps` outlives it.
+  explicit TransactionStarter(const CoordinatorDeps& deps);
 
   // Jobs that have to run together. Ends each of them, maybe at once.
   void Start(std::vector<Job> jobs, const Turn& turn);
@@ -47,7 +47,7 @@ class TransactionStarter {
   bool MayShare(const Job& job, const Turn& turn) const;
   void Run(std::vector<Job> jobs, const Turn& turn);
 
-  const CoordinatorParts& parts_;
+  const CoordinatorDeps& deps_;
   std::vector<Job> waiting_;  // for the end of the turn; no two have the same key
   std::vector<std::weak_ptr<const size_t>> admitted_;
   std::deque<std::pair<Ticket, Waits::Then>> for_room_;

@@ -41,7 +41,7 @@ Healer::Healer(const Deps& deps, uint32_t loop)
     : deps_(deps),
       loop_(loop),
       anti_entropy_(*this, deps.settings.streamed_keys_min),
-      filler_({deps.settings, deps.store, deps.cluster}),
+      bootstrapper_({deps.settings, deps.store, deps.cluster}),
       catch_up_(deps.settings, deps.timeout_extension, deps.changes),
       return_tracker_({deps.settings, deps.cluster, deps.timeout_extension,
                        deps.stripes.index_backlog(), deps.pacer, anti_entropy_}),
@@ -154,9 +154,10 @@ void Healer::OnTick(const Turn& turn) {
   TickComparisons(turn);
   const bool fills = IsFilling(*turn.view);
   // Also when all has moved meanwhile.
-  filler_.TakeDue(turn.now_ms, &to_mend_);
+  bootstrapper_.TakeDue(turn.now_ms, &to_mend_);
   const bool is_indexed = !deps_.stripes.index_backlog().holds_filling;
-  if (fills) filler_.OnTick(anti_entropy_, IsIdle() && filler_.IsIdle() && is_indexed, turn);
+  if (fills)
+    bootstrapper_.OnTick(anti_entropy_, IsIdle() && bootstrapper_.IsIdle() && is_indexed, turn);
   anti_entropy_.OnTick(turn.now_ms);
   stream_.OnTick(turn);
   deps_.counters.set_vnodes_to_compare(anti_entropy_.vnodes_left());
@@ -208,7 +209,7 @@ void Healer::TickRequested(const Turn& turn) {
   report.vnodes = std::max(report.vnodes, report.vnodes_left);
   report.healed =
       std::min(report.differing, deps_.counters.healed_keys() - requested_->healed_before);
-  report.is_running = !anti_entropy_.IsAtRest() || !IsIdle() || !filler_.IsIdle();
+  report.is_running = !anti_entropy_.IsAtRest() || !IsIdle() || !bootstrapper_.IsIdle();
   if (!report.is_running) return EndRequested();
   deps_.requested_repair.Tell(report);
 }
@@ -248,7 +249,7 @@ void Healer::OnCompared(Peer peer) {
   returned_.erase(peer);
   return_tracker_.OnCompared(peer);
   deps_.changes.missed_writes().ReleaseLag(peer);
-  if (deps_.cluster.view()->has_to_fill()) filler_.OnCompared(peer);
+  if (deps_.cluster.view()->has_to_fill()) bootstrapper_.OnCompared(peer);
   if (!requested_.has_value() || requested_->open.erase(peer) == 0) return;
   ++requested_->report.nodes;
   const std::vector<uint32_t> shared = VnodesSharedWith(peer);
@@ -410,7 +411,7 @@ void Healer::OnMended(const std::string& key, KeyReader::Mended mended, const Tu
   if (mended.is_done) deps_.counters.NoteHealed();
   const uint32_t vnode = turn.view->VnodeOfRecordKey(key);
   if (!turn.view->HasToFill(vnode)) return;
-  if (!mended.is_filled) return filler_.ReadAgain(key, turn.now_ms);
+  if (!mended.is_filled) return bootstrapper_.ReadAgain(key, turn.now_ms);
   Stripe& stripe = deps_.stripes.OfVnode(vnode);
   std::lock_guard lock(stripe.mutex());
   const CachedRecord* entry = stripe.Borrow(key);

@@ -6,7 +6,7 @@
 // peer becomes reachable or counts again, every `anti_entropy_ms`, and on a client's request
 // (repair/requested_repair.h). A requested repair also sends what the peers lack. Otherwise each
 // node repairs only itself, so that no key is repaired twice. The same mechanism fills a new
-// replica (maintenance/filler.h). Writes that are known to be missed are repaired at once
+// replica (maintenance/bootstrapper.h). Writes that are known to be missed are repaired at once
 // (maintenance/catch_up.h).
 #ifndef KINDRED_MAINTENANCE_HEALER_H_
 #define KINDRED_MAINTENANCE_HEALER_H_
@@ -21,8 +21,8 @@
 
 #include "loop/paced_walk.h"
 #include "loop/waits.h"
+#include "maintenance/bootstrapper.h"
 #include "maintenance/catch_up.h"
-#include "maintenance/filler.h"
 #include "maintenance/range_stream.h"
 #include "maintenance/return_tracker.h"
 #include "maintenance/scrubber.h"
@@ -69,7 +69,7 @@ class Healer : private AntiEntropy::Host {
   void OnLinkUp(Peer peer);
   void OnLinkDown(Peer peer) {
     anti_entropy_.OnLinkDown(peer);
-    filler_.OnLinkDown(peer);
+    bootstrapper_.OnLinkDown(peer);
     stream_.OnLinkDown(peer);
     if (loop_ == 0) catch_up_.OnLinkDown(peer);
   }
@@ -163,7 +163,7 @@ class Healer : private AntiEntropy::Host {
   const Deps deps_;
   const uint32_t loop_;
   AntiEntropy anti_entropy_;
-  Filler filler_;
+  Bootstrapper bootstrapper_;
   CatchUp catch_up_;
   ReturnTracker return_tracker_;
   RangeStream stream_;

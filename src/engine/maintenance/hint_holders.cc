@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "request/stand_ins.h"
+#include "request/fallback_nodes.h"
 
 namespace kindred {
 
@@ -48,7 +48,7 @@ void HintHolders::OnTick(const Turn& turn) {
   const ClusterView& view = *turn.view;
   if (settings_.settle_after_ms == 0) return;
   std::lock_guard lock(mutex_);
-  if (StandIns::AreAllEligible(view)) {
+  if (FallbackNodes::AreAllEligible(view)) {
     if (std::exchange(epoch_, 0) != 0) StoreLocked();
     return;
   }
@@ -66,7 +66,7 @@ void HintHolders::EnterEpochLocked(const ClusterView& view) {
   eligible_.clear();
   for (const NodeInfo& node : topology.nodes()) eligible_[node.id].resize(bytes);
   for (uint32_t vnode = 0; vnode < topology.vnode_count(); ++vnode) {
-    for (Peer peer : StandIns::Eligible(view, vnode))
+    for (Peer peer : FallbackNodes::Eligible(view, vnode))
       AddVnode(vnode, &eligible_[IdOfHolder(peer, view)]);
   }
   const bool follows = epoch_ != 0 && view.epoch() - epoch_ <= 1;

@@ -4,7 +4,7 @@
 // A member's set is an upper bound that holds for the rest of one epoch:
 //
 //   - Without other knowledge it has all vnodes. So it is after a skipped epoch.
-//   - The next epoch adds the vnodes that the member stands in for then (request/stand_ins.h).
+//   - The next epoch adds the vnodes that the member stands in for then (request/fallback_nodes.h).
 //   - Only the member itself removes a vnode: it stands in no more, and has delivered the hints.
 //   - Two sets of one epoch are intersected. So a new node learns of a dead one from any other.
 //

@@ -4,7 +4,7 @@
 #include <mutex>
 #include <utility>
 
-#include "request/stand_ins.h"
+#include "request/fallback_nodes.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -36,8 +36,8 @@ void HintKeeper::OnHint(LinkId link, const Hint& hint, const Turn& turn) {
   const uint32_t vnode = turn.view->VnodeOfRecordKey(hint.key);
   // A node of 0.3.0 may ask any node to stand in (message/message_version.h). That one does so
   // only until it has told for which vnodes it does.
-  const bool is_eligible = StandIns::AreAllEligible(*turn.view) ||
-                           StandIns::Eligible(*turn.view, vnode).Has(kSelf) ||
+  const bool is_eligible = FallbackNodes::AreAllEligible(*turn.view) ||
+                           FallbackNodes::Eligible(*turn.view, vnode).Has(kSelf) ||
                            Sabotaged(deps_.settings.rules.fixed_stand_ins);
   if (!is_dead && !deps_.disk.failed() && !deps_.disk.full()) {
     std::lock_guard lock(deps_.stripes.OfVnode(vnode).mutex());

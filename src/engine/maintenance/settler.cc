@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "loop/key_prefetcher.h"
+#include "request/fallback_nodes.h"
 #include "request/redundancy.h"
-#include "request/stand_ins.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -178,7 +178,7 @@ void Settler::Begin(Waiting waiting, const Turn& turn) {
     if (const auto away = FindAwaited(vnode, view)) {
       deps_.floors.Hold(vnode, NoticedMs(waiting.tries, turn), *away);
       // It may have gone only just now, or another node may know that it has no hints.
-      if (waiting.tries < kAwayTriesMax && !StandIns::Eligible(view, vnode).Has(*away))
+      if (waiting.tries < kAwayTriesMax && !FallbackNodes::Eligible(view, vnode).Has(*away))
         again.push_back(std::move(key));
       continue;
     }

@@ -3,7 +3,7 @@
 // a replica answers with what it has of them at one moment: of a group that only a few replicas
 // have, a majority is not to show one key and hide another.
 //
-// Part of a primary's work, under its stripe's lock.
+// Part of a primary's batch, under its stripe's lock.
 #ifndef KINDRED_PRIMARY_BASE_RECORDS_H_
 #define KINDRED_PRIMARY_BASE_RECORDS_H_
 
@@ -86,7 +86,7 @@ class BaseRecords {
 
   const Stripe& stripe_;
   CachedRecords entries_;
-  // By key. Most works are fresh, and have none of this.
+  // By key. Most batches are fresh, and have none of this.
   std::vector<ReadTally> tallies_;
   std::vector<std::optional<Record>> merged_;
   std::vector<MetGroup> told_;

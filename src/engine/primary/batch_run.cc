@@ -15,7 +15,7 @@ namespace {
 constexpr size_t kDiscoveredKeysMax = 1000;
 constexpr uint32_t kMissesMax = 8;
 
-// When a work has grown to so many keys, the operations that have not run wait for the next one.
+// When a batch has grown to so many keys, the operations that have not run wait for the next one.
 constexpr size_t kGrownKeysMax = 1024;
 
 // False: no worker has prepared the change for this version of the page.
@@ -30,28 +30,28 @@ bool TakePreparedPage(const LongRun* run, const std::string* bytes, Draft& draft
 
 }  // namespace
 
-BatchRun::BatchRun(const Parts& parts, PrimaryWork& work, const Turn& turn)
-    : parts_(parts),
-      work_(work),
+BatchRun::BatchRun(const Deps& deps, OperationBatch& batch, const Turn& turn)
+    : deps_(deps),
+      batch_(batch),
       turn_(turn),
-      drafts_(parts.node.settings.rules, turn.time_ms),
-      is_replica_away_(turn.view->AliveOf(work.replicas).size() < work.replicas.size()) {
-  for (size_t i = 0; i < work.base.size(); ++i)
-    drafts_.Add(work.base.entries()[i]->key(), work.base[i]);
+      drafts_(deps.node.settings.rules, turn.time_ms),
+      is_replica_away_(turn.view->AliveOf(batch.replicas).size() < batch.replicas.size()) {
+  for (size_t i = 0; i < batch.base.size(); ++i)
+    drafts_.Add(batch.base.entries()[i]->key(), batch.base[i]);
   drafts_.discover = [this](std::string_view key, uint8_t db) { Discover(key, db); };
 }
 
 void BatchRun::Run() {
-  work_.missed_by.clear();
-  for (size_t i = 0; i < work_.batch.size(); ++i) {
-    if (i > 0 && work_.base.size() > kGrownKeysMax) {
+  batch_.missed_by.clear();
+  for (size_t i = 0; i < batch_.operations.size(); ++i) {
+    if (i > 0 && batch_.base.size() > kGrownKeysMax) {
       Postpone(i);
-    } else if (!work_.batch[i]->answered) {
-      RunOne(*work_.batch[i]);
+    } else if (!batch_.operations[i]->answered) {
+      RunOne(*batch_.operations[i]);
       if (has_met_long_) return;
     }
   }
-  if (!missed_.empty() || work_.answered()) return;
+  if (!missed_.empty() || batch_.answered()) return;
   TakePages();
 }
 
@@ -60,23 +60,23 @@ void BatchRun::RunOne(Operation& operation) {
   operation.is_recorded = false;
   if (!IsToRun(operation)) return;
   const SharedDrafts::How how{
-      .may_undo = (work_.batch.size() > 1 || operation.job.attempt.is_retry) &&
+      .may_undo = (batch_.operations.size() > 1 || operation.job.attempt.is_retry) &&
                   operation.job.commands->MayComeBack(),
       .is_replica_away = is_replica_away_,
       .computed = operation.long_run.get()};
   const auto guess = [this](std::string_view key, uint8_t db) { return Guess(key, db); };
   if (operation.choices.seed == 0)
-    operation.choices.seed = operation.request ^ parts_.node.clock.actor();
-  NodePages pages(parts_.node.calls.pages(), turn_.topology(), turn_.now_ms, operation.choices,
+    operation.choices.seed = operation.request ^ deps_.node.clock.actor();
+  NodePages pages(deps_.node.calls.pages(), turn_.topology(), turn_.now_ms, operation.choices,
                   [this](const std::string& record_key, uint32_t) { return FindPage(record_key); });
-  pages.set_fuel_max(parts_.node.settings.loop_fuel_max);
-  const bool counts = parts_.replier.Prepare(operation, drafts_, how, turn_, guess, &pages);
+  pages.set_fuel_max(deps_.node.settings.loop_fuel_max);
+  const bool counts = deps_.replier.Prepare(operation, drafts_, how, turn_, guess, &pages);
   if (pages.is_long()) return OnLong(operation);
-  if (pages.missed() > 0 && !Sabotaged(parts_.node.settings.rules.void_missed_pages)) {
+  if (pages.missed() > 0 && !Sabotaged(deps_.node.settings.rules.void_missed_pages)) {
     std::ranges::move(pages.missed_keys(), std::back_inserter(missed_));
-    return work_.missed_by.resize(missed_.size(), &operation);
+    return batch_.missed_by.resize(missed_.size(), &operation);
   }
-  if (counts || Sabotaged(parts_.node.settings.rules.widen_scripts)) return OnRan(operation);
+  if (counts || Sabotaged(deps_.node.settings.rules.widen_scripts)) return OnRan(operation);
   // What it has done stays in the drafts, as the best guess for those behind it.
   if (NoteMissed(operation)) return;
   // Behind one that has missed something its wants may rest on a wrong guess.
@@ -88,7 +88,7 @@ void BatchRun::RunOne(Operation& operation) {
 // another node's run of the same script, with other discovered keys, has to lose to this one.
 void BatchRun::OnRan(Operation& operation) {
   has_retry_ = has_retry_ || (operation.job.attempt.is_retry &&
-                              !Sabotaged(parts_.node.settings.rules.record_retries));
+                              !Sabotaged(deps_.node.settings.rules.record_retries));
   const std::span<const size_t> touched = drafts_.touched();
   const std::span<const size_t> declared = touched.first(operation.job.commands->keys.size());
   const auto is_changed = [this](size_t place) { return drafts_[place].changed(); };
@@ -108,74 +108,76 @@ void BatchRun::OnLong(Operation& operation) {
     has_met_long_ = true;
     return;
   }
-  operation.script->wants.time = true;
+  operation.script->missing_inputs.time = true;
   if (missed_.empty()) SendBack(operation);
   drafts_.Undo();
 }
 
 // False: it wants what this primary cannot give.
 bool BatchRun::NoteMissed(Operation& operation) {
-  const ScriptWants& wants = operation.script->wants;
+  const MissingInputs& missing_inputs = operation.script->missing_inputs;
   const size_t keys =
-      std::max(drafts_.touched().size(), operation.entries.size()) + wants.keys.size();
-  if (!wants.AreOnlyKeys() || keys > kDiscoveredKeysMax || operation.misses == kMissesMax)
+      std::max(drafts_.touched().size(), operation.entries.size()) + missing_inputs.keys.size();
+  if (!missing_inputs.AreOnlyKeys() || keys > kDiscoveredKeysMax || operation.misses == kMissesMax)
     return false;
   const size_t before = missed_.size();
-  for (const ScriptWants::Key& key : wants.keys) {
-    if (LocateKey(turn_.topology(), key.name, key.db, &missed_.emplace_back()) == work_.vnode)
+  for (const MissingInputs::Key& key : missing_inputs.keys) {
+    if (LocateKey(turn_.topology(), key.name, key.db, &missed_.emplace_back()) == batch_.vnode)
       continue;
     missed_.resize(before);
     return false;
   }
   ++operation.misses;
-  work_.missed_by.resize(missed_.size(), &operation);
+  batch_.missed_by.resize(missed_.size(), &operation);
   return true;
 }
 
 // With the keys that it has discovered here, which saves the coordinator a run.
 void BatchRun::SendBack(Operation& operation) {
-  ScriptWants& wants = operation.script->wants;
+  MissingInputs& missing_inputs = operation.script->missing_inputs;
   const size_t declared = operation.job.commands->keys.size();
   for (size_t place :
-       drafts_.touched().subspan(wants.source ? drafts_.touched().size() : declared)) {
+       drafts_.touched().subspan(missing_inputs.source ? drafts_.touched().size() : declared)) {
     const std::string_view record_key = drafts_.KeyAt(place);
-    wants.keys.push_back(
+    missing_inputs.keys.push_back(
         {std::string(record_key.substr(kRecordKeyPrefixBytes)), FlaggedDbOf(record_key)});
   }
-  if (operation.job.attempt.is_retry) return Commit(operation, Outcome::kWants, wants.Encode());
-  parts_.replier.Answer(operation, Outcome::kWants, wants.Encode(), operation.undone, turn_);
+  if (operation.job.attempt.is_retry)
+    return Commit(operation, Outcome::kWants, missing_inputs.Encode());
+  deps_.replier.Answer(operation, Outcome::kWants, missing_inputs.Encode(), operation.undone,
+                       turn_);
 }
 
 void BatchRun::Postpone(size_t from) {
-  for (; work_.batch.size() > from; work_.batch.pop_back()) {
-    if (!work_.batch.back()->answered) parts_.queues.AddFirst(work_.batch.back());
+  for (; batch_.operations.size() > from; batch_.operations.pop_back()) {
+    if (!batch_.operations.back()->answered) deps_.queues.AddFirst(batch_.operations.back());
   }
 }
 
 // Null: it is another vnode's, or not in memory.
 CachedRecord* BatchRun::Find(std::string_view key, uint8_t db) {
   std::string record_key;
-  if (LocateKey(turn_.topology(), key, db, &record_key) != work_.vnode) return nullptr;
-  return parts_.stripe.Find(record_key);
+  if (LocateKey(turn_.topology(), key, db, &record_key) != batch_.vnode) return nullptr;
+  return deps_.stripe.Find(record_key);
 }
 
 void BatchRun::Discover(std::string_view key, uint8_t db) {
   if (drafts_.touched().size() >= kDiscoveredKeysMax) return;
   CachedRecord* entry = Find(key, db);
-  if (entry == nullptr || parts_.node.cluster.IsDisplaced(entry->key())) return;
-  const Rules& rules = parts_.node.settings.rules;
-  const uint64_t since = parts_.grants.SinceOf(work_.vnode);
-  const bool is_fresh = work_.replicas.size() == 1 || parts_.grants.IsFresh(work_.vnode) ||
+  if (entry == nullptr || deps_.node.cluster.IsDisplaced(entry->key())) return;
+  const Rules& rules = deps_.node.settings.rules;
+  const uint64_t since = deps_.grants.SinceOf(batch_.vnode);
+  const bool is_fresh = batch_.replicas.size() == 1 || deps_.grants.IsFresh(batch_.vnode) ||
                         (since != 0 && entry->fresh_since == since);
   if (is_fresh || Sabotaged(rules.discover_fresh)) Join(entry);
 }
 
 bool BatchRun::Join(CachedRecord* entry) {
   // The drafts point into the merged records, which must not move.
-  if (work_.base.AnyDiffers()) return false;
-  if (!parts_.queues.IsFree(entry) || !parts_.stripe.UndecidedOf(*entry).empty()) return false;
-  parts_.queues.Take(entry, work_.number);
-  work_.base.Add(entry);
+  if (batch_.base.AnyDiffers()) return false;
+  if (!deps_.queues.IsFree(entry) || !deps_.stripe.UndecidedOf(*entry).empty()) return false;
+  deps_.queues.Take(entry, batch_.number);
+  batch_.base.Add(entry);
   drafts_.Add(entry->key(), entry->record);
   return true;
 }
@@ -193,7 +195,7 @@ NodePages::Lookup BatchRun::FindPage(const std::string& record_key) {
     }
     return {&changed, true};
   }
-  const CachedRecord* entry = parts_.stripe.FindToRead(record_key);
+  const CachedRecord* entry = deps_.stripe.FindToRead(record_key);
   return {entry == nullptr ? nullptr : &entry->record};
 }
 
@@ -206,12 +208,13 @@ void BatchRun::TakePages() {
     }
     if (!place.has_value()) {
       LocateKey(turn_.topology(), key, db, &missed_.emplace_back());
-    } else if (!TakePreparedPage(work_.batch.front()->long_run.get(), bytes, drafts_[*place])) {
+    } else if (!TakePreparedPage(batch_.operations.front()->long_run.get(), bytes,
+                                 drafts_[*place])) {
       TakePage(bytes, drafts_[*place]);
     }
   });
-  const auto first = std::ranges::find(work_.batch, false, &Operation::answered);
-  work_.missed_by.resize(missed_.size(), first->get());
+  const auto first = std::ranges::find(batch_.operations, false, &Operation::answered);
+  batch_.missed_by.resize(missed_.size(), first->get());
 }
 
 const Record* BatchRun::Guess(std::string_view key, uint8_t db) {

@@ -1,10 +1,10 @@
-// One run of a work's operations, back to back on shared drafts (request/shared_drafts.h). Each
+// One run of a batch's operations, back to back on shared drafts (request/shared_drafts.h). Each
 // keeps its own reply. One that must not run here, or has to go back to its coordinator, is
 // answered and changes nothing for the others.
 //
-// Discovery. A record of the vnode that an operation has not declared joins the work at once if it
+// Discovery. A record of the vnode that an operation has not declared joins the batch at once if it
 // is in memory, free and fresh. Otherwise it is *missed*: the run goes on with a guess, so that all
-// that the batch lacks is found together, and is void. The work keeps its keys until those records
+// that the batch lacks is found together, and is void. The batch keeps its keys until those records
 // are loaded; then its operations return to the front of their queues, with those records among
 // their keys.
 //
@@ -24,8 +24,8 @@
 #include <vector>
 
 #include "primary/held_grants.h"
-#include "primary/primary_parts.h"
-#include "primary/primary_work.h"
+#include "primary/operation_batch.h"
+#include "primary/primary_deps.h"
 #include "primary/replier.h"
 #include "request/shared_drafts.h"
 
@@ -34,19 +34,19 @@ namespace kindred {
 class BatchRun {
  public:
   // All of them outlive it.
-  struct Parts {
-    const PrimaryParts& node;
+  struct Deps {
+    const PrimaryDeps& node;
     Stripe& stripe;
     const HeldGrants& grants;
     OperationQueues& queues;
     Replier& replier;
   };
 
-  BatchRun(const Parts& parts, PrimaryWork& work, const Turn& turn);
+  BatchRun(const Deps& deps, OperationBatch& batch, const Turn& turn);
 
   void Run();
 
-  // Record keys; if there are any the run is void. The work's `missed_by` says whose they are.
+  // Record keys; if there are any the run is void. The batch's `missed_by` says whose they are.
   std::vector<std::string>& missed() { return missed_; }
   // The run is void, as an operation has turned out to need a worker (primary/long_work.h).
   bool has_met_long() const { return has_met_long_; }
@@ -82,8 +82,8 @@ class BatchRun {
   // A retry gets this answer when its keys have been written, changed or not.
   void Commit(Operation& operation, Outcome outcome, std::string reply);
 
-  const Parts parts_;
-  PrimaryWork& work_;
+  const Deps deps_;
+  OperationBatch& batch_;
   const Turn& turn_;
   SharedDrafts drafts_;
   const bool is_replica_away_;

@@ -28,36 +28,36 @@ bool BatchRun::IsToRun(Operation& operation) {
 }
 
 void BatchRun::Return(Operation& operation, FailureReason why) {
-  parts_.replier.Return(operation, {why}, operation.undone, turn_);
+  deps_.replier.Return(operation, {why}, operation.undone, turn_);
 }
 
 // Every run of it, at any node, leaves a dot on each key that it has declared. So this needs no
 // history, and what it lets through is nearly everything.
 bool BatchRun::IsFirstRun(const Operation& operation) {
   const Attempt& attempt = operation.job.attempt;
-  if (operation.job.once.sent == 0 || Sabotaged(parts_.node.settings.rules.run_once)) return true;
+  if (operation.job.once.sent == 0 || Sabotaged(deps_.node.settings.rules.run_once)) return true;
   if (!attempt.empty()) {
     if (operation.job.sender == kSelf) return true;  // it is retried only when it has ended
-    if (parts_.replier.MayFollowRetry(attempt)) return false;
+    if (deps_.replier.MayFollowRetry(attempt)) return false;
   }
   const auto& keys = operation.job.commands->keys;
   for (size_t i = 0; i < keys.size(); ++i) {
     const size_t place = drafts_.PlaceOf(keys[i], i);
-    if (!work_.base.MayRun(place, operation.job.once.sent, attempt, parts_.node.clock.actor()))
+    if (!batch_.base.MayRun(place, operation.job.once.sent, attempt, deps_.node.clock.actor()))
       return false;
   }
   return true;
 }
 
 bool BatchRun::IsRetryToRun(Operation& operation) {
-  const Rules& rules = parts_.node.settings.rules;
-  parts_.replier.OnRetry(operation.job.attempt);
+  const Rules& rules = deps_.node.settings.rules;
+  deps_.replier.OnRetry(operation.job.attempt);
   Past past = PastOf(operation);
   if (past.outcome == Outcome::kUnknown) {
     Return(operation, FailureReason::kLacksHistory);
   } else if (past.outcome.has_value()) {
     Commit(operation, *past.outcome, std::move(past.reply));
-    if (Sabotaged(rules.commit_replays)) parts_.replier.AnswerDone(operation, 0, turn_);
+    if (Sabotaged(rules.commit_replays)) deps_.replier.AnswerDone(operation, 0, turn_);
   } else if (past.gap.has_value() && !Sabotaged(rules.heed_horizon)) {
     AskForHistory({*past.gap, operation.job.attempt.since});
     Return(operation, FailureReason::kLacksHistory);
@@ -69,7 +69,7 @@ bool BatchRun::IsRetryToRun(Operation& operation) {
 
 BatchRun::Past BatchRun::PastOf(const Operation& retry) {
   Past past;
-  for (const OperationPtr& earlier : work_.batch) {
+  for (const OperationPtr& earlier : batch_.operations) {
     if (earlier.get() == &retry) break;
     if (earlier->is_recorded && !earlier->answered)
       past.Note(retry.job.attempt, earlier->completion());
@@ -79,8 +79,8 @@ BatchRun::Past BatchRun::PastOf(const Operation& retry) {
   };
   const auto& keys = retry.job.commands->keys;
   for (size_t i = 0; i < keys.size() && !past.outcome.has_value(); ++i) {
-    const Dot head = work_.base.HeadOf(drafts_.PlaceOf(keys[i], i), parts_.node.settings.rules);
-    const Dot end = parts_.node.stripes.history().Walk(head, retry.job.attempt.since, note);
+    const Dot head = batch_.base.HeadOf(drafts_.PlaceOf(keys[i], i), deps_.node.settings.rules);
+    const Dot end = deps_.node.stripes.history().Walk(head, retry.job.attempt.since, note);
     const bool may_be_fetched = past.gap.has_value() && past.gap->actor != 0;
     if (end.time > retry.job.attempt.since && !may_be_fetched) past.gap = end;
   }
@@ -90,7 +90,7 @@ BatchRun::Past BatchRun::PastOf(const Operation& retry) {
 // The answers are there by the time that the coordinator sends it again.
 void BatchRun::AskForHistory(const HistoryAsk& ask) {
   if (ask.version.actor == 0 || std::exchange(asked_for_, ask.version) == ask.version) return;
-  for (Peer peer : turn_.view->ReachableOf(work_.replicas)) {
+  for (Peer peer : turn_.view->ReachableOf(batch_.replicas)) {
     if (peer != kSelf) turn_.out->sends.push_back({peer, turn_.loop, ask});
   }
 }

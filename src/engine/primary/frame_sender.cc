@@ -38,8 +38,8 @@ void JoinPartTally(SentFrame& frame, const std::string& decision) {
 
 }  // namespace
 
-FrameSender::FrameSender(const PrimaryParts& parts, uint32_t loop)
-    : parts_(parts), next_id_(RoundOf(kFrameBit | loop, 1)), open_(parts.stripes.lanes()) {
+FrameSender::FrameSender(const PrimaryDeps& deps, uint32_t loop)
+    : deps_(deps), next_id_(RoundOf(kFrameBit | loop, 1)), open_(deps.stripes.lanes()) {
   CHECK(loop < kFrameBit);
   scratch_.items.emplace_back();
 }
@@ -69,7 +69,7 @@ const WriteQuorum& FrameSender::QuorumIn(OpenFrame& frame, const ReplicaSet& rep
     const bool is_new =
         std::ranges::count(frame.receivers, peer, &std::pair<Peer, Standing>::first) == 0;
     if (is_new && IsSentTo(peer, quorum))
-      frame.receivers.emplace_back(peer, parts_.changes.StandingFor(peer));
+      frame.receivers.emplace_back(peer, deps_.changes.StandingFor(peer));
   }
   return quorum;
 }
@@ -79,20 +79,20 @@ Changes::Place FrameSender::Enter(const std::shared_ptr<SentFrame>& frame,
   frame->writes.push_back({&quorum, write.vnode, write.slot, write.pending, write.record});
   for (size_t i = 0; i < write.message.items.size(); ++i) {
     const Guarded::Item& item = write.message.items[i];
-    parts_.changes.AddKey(*frame, item.key, item.dot.time,
-                          !write.is_in_step(i) || quorum.spared != 0);
+    deps_.changes.AddKey(*frame, item.key, item.dot.time,
+                         !write.is_in_step(i) || quorum.spared != 0);
   }
   return {frame, frame->writes.size() - 1};
 }
 
 Changes::Place FrameSender::Add(const Write& write, const Turn& turn) {
-  SLOW_CHECK(parts_.stripes.OfVnode(write.vnode).mutex().IsHeld());
+  SLOW_CHECK(deps_.stripes.OfVnode(write.vnode).mutex().IsHeld());
   CHECK(write.patches.empty() || write.patches.size() == write.message.items.size());
   const bool may_share = write.replicas.Majority() > 1 &&
                          write.replicas.epoch() == turn.view->dealt_epoch() &&
-                         !Sabotaged(parts_.settings.rules.whole_groups);
+                         !Sabotaged(deps_.settings.rules.whole_groups);
   if (!may_share || IsTooLargeForFrame(write)) return AddAlone(write, turn);
-  OpenFrame& frame = open_[parts_.stripes.LaneOfVnode(write.vnode)];
+  OpenFrame& frame = open_[deps_.stripes.LaneOfVnode(write.vnode)];
   if (frame.sent != nullptr && frame.view_version != turn.view->version()) Send(frame, turn);
   if (frame.sent == nullptr) {
     frame.sent = std::make_shared<SentFrame>();
@@ -116,7 +116,7 @@ Changes::Place FrameSender::AddAlone(const Write& write, const Turn& turn) {
   const auto frame = std::make_shared<SentFrame>();
   const WriteQuorum& quorum = frame->quorums.emplace_front(QuorumOf(write.replicas, *turn.view));
   Changes::Place place = Enter(frame, quorum, write);
-  parts_.stripes.history().Add(write.message.history, turn.now_ms);
+  deps_.stripes.history().Add(write.message.history, turn.now_ms);
   Begin(frame, turn);
   for (Peer peer : write.replicas) {
     if (!IsSentTo(peer, quorum)) continue;
@@ -133,9 +133,9 @@ void FrameSender::SendAlone(Peer to, const Changes::Place& place, Guarded write,
   const WriteQuorum& quorum = *frame.writes[place.index].quorum;
   write.id = EntryId(frame.id, place.index);
   write.of_epoch = quorum.replicas.epoch();
-  write.standing = parts_.changes.StandingFor(to);
+  write.standing = deps_.changes.StandingFor(to);
   write.to_reader = quorum.HasReader(to);
-  if (!Sabotaged(parts_.settings.rules.whole_groups) || write.items.size() == 1)
+  if (!Sabotaged(deps_.settings.rules.whole_groups) || write.items.size() == 1)
     return turn.out->sends.push_back({to, frame.lane, std::move(write)});
   for (const Guarded::Item& item : write.items)
     turn.out->sends.push_back(
@@ -144,21 +144,21 @@ void FrameSender::SendAlone(Peer to, const Changes::Place& place, Guarded write,
 
 void FrameSender::Begin(const std::shared_ptr<SentFrame>& frame, const Turn& turn) {
   frame->id = std::exchange(next_id_, EntryId(next_id_, frame->writes.size()));
-  frame->lane = parts_.stripes.LaneOfVnode(frame->writes.front().vnode);
+  frame->lane = deps_.stripes.LaneOfVnode(frame->writes.front().vnode);
   frame->sent_ms = turn.now_ms;
   // Rule 5: a frame leaves once, on the lane of all of its writes, and has them in their order.
   CHECK(!frame->is_sent.load(std::memory_order_relaxed));
   SLOW_CHECK(std::ranges::all_of(frame->writes, [&](const auto& write) {
-    return parts_.stripes.LaneOfVnode(write.vnode) == frame->lane;
+    return deps_.stripes.LaneOfVnode(write.vnode) == frame->lane;
   }));
   SLOW_CHECK(std::ranges::is_sorted(frame->keys, {}, &SentFrame::Key::time));
-  parts_.changes.BeginFrame(frame);
+  deps_.changes.BeginFrame(frame);
   for (WriteQuorum& quorum : frame->quorums) {
     // Afterwards, so that a lease that is given now leaves the vnodes out, or is seen here.
-    quorum.readers = parts_.leases.ReadersOf(quorum.replicas, turn.steady_us);
-    if (turn.view->is_large()) parts_.clock.NoteGuardedSentTo(quorum.replicas);
+    quorum.readers = deps_.leases.ReadersOf(quorum.replicas, turn.steady_us);
+    if (turn.view->is_large()) deps_.clock.NoteGuardedSentTo(quorum.replicas);
   }
-  parts_.clock.NoteGuardedSent();
+  deps_.clock.NoteGuardedSent();
   frame->is_sent.store(true, std::memory_order_release);
 }
 
@@ -173,7 +173,7 @@ void FrameSender::Send(OpenFrame& frame, const Turn& turn) {
   CHECK(frame.ends.size() == frame.sent->writes.size());
   CHECK(frame.ends.size() <= kFrameEntriesMax);
   const auto& keys = frame.sent->keys;
-  parts_.stripes.history().AddAll(frame.history, keys.front().time, keys.back().time, turn.now_ms);
+  deps_.stripes.history().AddAll(frame.history, keys.front().time, keys.back().time, turn.now_ms);
   Begin(frame.sent, turn);
   for (const auto& [peer, standing] : frame.receivers) {
     WriteFrame part = PartFor(peer, frame);

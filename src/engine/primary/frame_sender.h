@@ -14,7 +14,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "message/frame_messages.h"
-#include "primary/primary_parts.h"
+#include "primary/primary_deps.h"
 #include "request/turn.h"
 
 namespace kindred {
@@ -32,7 +32,7 @@ class FrameSender {
     bool joins_part = false;                         // it is counted in a PartTally
   };
 
-  FrameSender(const PrimaryParts& parts, uint32_t loop);
+  FrameSender(const PrimaryDeps& deps, uint32_t loop);
 
   // REQUIRES: the lock of its stripe
   Changes::Place Add(const Write& write, const Turn& turn);
@@ -62,7 +62,7 @@ class FrameSender {
   void Send(OpenFrame& frame, const Turn& turn);
   static WriteFrame PartFor(Peer peer, const OpenFrame& frame);
 
-  const PrimaryParts& parts_;
+  const PrimaryDeps& deps_;
   uint64_t next_id_;
   std::vector<OpenFrame> open_;  // by lane
   bool wants_flush_ = false;

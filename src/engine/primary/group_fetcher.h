@@ -1,6 +1,6 @@
 // Fetches the undecided groups of which a primary has been told only outlines
-// (replica/undecided_groups.h). However many works meet a group, one replica is asked for it, once.
-// A group's content never changes, so it does not matter which replica has sent it, or when.
+// (replica/undecided_groups.h). However many batches meet a group, one replica is asked for it,
+// once. A group's content never changes, so it does not matter which replica has sent it, or when.
 //
 // Part of a primary; guarded by its stripe's lock.
 #ifndef KINDRED_PRIMARY_GROUP_FETCHER_H_
@@ -9,7 +9,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "primary/primary_parts.h"
+#include "primary/primary_deps.h"
 #include "replica/stripe.h"
 #include "request/turn.h"
 
@@ -17,8 +17,8 @@ namespace kindred {
 
 class GroupFetcher {
  public:
-  GroupFetcher(const Stripe& stripe, const PrimaryParts& parts, uint32_t stripe_index)
-      : stripe_(stripe), parts_(parts), stripe_index_(stripe_index) {}
+  GroupFetcher(const Stripe& stripe, const PrimaryDeps& deps, uint32_t stripe_index)
+      : stripe_(stripe), deps_(deps), stripe_index_(stripe_index) {}
 
   // The whole of a group that `from` has told of. Null: it is being fetched.
   UndecidedGroup WholeOf(const UndecidedGroup& told, Peer from, const Turn& turn);
@@ -40,7 +40,7 @@ class GroupFetcher {
   };
 
   const Stripe& stripe_;
-  const PrimaryParts& parts_;
+  const PrimaryDeps& deps_;
   const uint32_t stripe_index_;
   uint64_t last_number_ = 0;
   std::vector<Fetch> fetches_;

@@ -134,7 +134,7 @@ bool GuardedWrite::OwnMayTake() const {
 // told of the write. It waits until he has heard of it, or his lease has ended.
 GuardedWrite::Outcome GuardedWrite::Evaluate(const Turn& turn) {
   if (decided_) return Outcome::kDecided;
-  if (kept_) return Outcome::kKept;
+  if (prepared_) return Outcome::kPrepared;
   if (!is_sent()) return Outcome::kOpen;
   const bool is_part = is_kept_aside_ && !message_->decision.empty();
   const bool own_would_do = !tally_.own() && !withdrawn_ && tally_.OwnWouldDo() && OwnMayTake();
@@ -153,15 +153,15 @@ GuardedWrite::Outcome GuardedWrite::Evaluate(const Turn& turn) {
           sequence_ <= deps_.stripe.store().durable());
     // From now on this node tells of its own copy like the others.
     deps_.stripe.RestoreGroup(message_);
-    kept_ = true;
-    return Outcome::kKept;
+    prepared_ = true;
+    return Outcome::kPrepared;
   }
   if (tally_.Decided()) {
     Settle(turn);
     return Outcome::kDecided;
   }
   if (!tally_.AllAnswered() || waits_for_sync) return Outcome::kOpen;
-  return tally_.NobodyTook() || IsOverByFlush(turn) ? Outcome::kNobodyTook : Outcome::kUnknown;
+  return tally_.NobodyTook() || IsOverByFlush(turn) ? Outcome::kRejected : Outcome::kUnknown;
 }
 
 // Too few have taken it, and a flush has ended it since: it can not have been decided, nor has
@@ -191,7 +191,7 @@ void GuardedWrite::Doubt() {
 
 // While a share was kept the vnode may have been another's.
 bool GuardedWrite::IsOwnCurrent() const {
-  return tally_.own() && (!kept_ || deps_.grants.SinceOf(vnode_) == since_);
+  return tally_.own() && (!prepared_ || deps_.grants.SinceOf(vnode_) == since_);
 }
 
 void GuardedWrite::Settle(const Turn& turn) {
@@ -220,7 +220,7 @@ void GuardedWrite::Settle(const Turn& turn) {
     deps_.node.clock.Settle(keys_[i].dot.time, true, own ? sequence_ : 0);
   }
   if (is_kept_aside_) TellReplicas(message_->concluded, turn);
-  if (kept_ && Sabotaged(deps_.node.settings.rules.forget_shares))
+  if (prepared_ && Sabotaged(deps_.node.settings.rules.forget_shares))
     deps_.stripe.LogEntry(entries_, message_, {}, nullptr);
 }
 
@@ -230,7 +230,7 @@ void GuardedWrite::TellReplicas(const std::vector<Dot>& concluded, const Turn& t
   for (Peer peer : turn.view->ReachableOf(replicas())) {
     if (peer == kSelf) continue;
     GroupDecided decided{first.key, first.dot, concluded};
-    if (kept_) {
+    if (prepared_) {
       VerdictFrameFor(peer, lane, turn.out).shares.push_back(std::move(decided));
     } else {
       turn.out->sends.push_back({peer, lane, std::move(decided)});
@@ -242,7 +242,7 @@ void GuardedWrite::TellReplicas(const std::vector<Dot>& concluded, const Turn& t
 // they need not count as undecided. A replica that misses this tells of the share, which is
 // concluded then.
 void GuardedWrite::Conclude(bool done, const Turn& turn) {
-  CHECK(kept_);
+  CHECK(prepared_);
   CHECK(!decided_);
   if (done) return Settle(turn);
   deps_.node.changes.EndWrite(place_, true);
@@ -257,7 +257,7 @@ void GuardedWrite::Conclude(bool done, const Turn& turn) {
 }
 
 void GuardedWrite::Withdraw() {
-  if (decided_ || kept_) return;
+  if (decided_ || prepared_) return;
   withdrawn_ = true;
   if (is_kept_aside_) {
     deps_.stripe.DropGroup(*message_);
@@ -273,7 +273,7 @@ void GuardedWrite::Withdraw() {
 uint64_t GuardedWrite::Abandon(bool taken) {
   CHECK(!decided_);
   CHECK(is_sent());  // rule 5
-  CHECK(taken || !kept_);
+  CHECK(taken || !prepared_);
   Doubt();
   for (size_t i = 0; i < entries_.size(); ++i) {
     entries_[i]->fresh_since = 0;
@@ -286,7 +286,7 @@ uint64_t GuardedWrite::Abandon(bool taken) {
     return entries_.front()->logged_sequence;
   }
   if (taken) {
-    if (!kept_) deps_.stripe.RestoreGroup(message_);
+    if (!prepared_) deps_.stripe.RestoreGroup(message_);
   } else {
     deps_.stripe.DropGroup(*message_);
   }

@@ -18,7 +18,7 @@
 #include "base/check.h"
 #include "message/record_messages.h"
 #include "primary/frame_sender.h"
-#include "primary/primary_parts.h"
+#include "primary/primary_deps.h"
 #include "quorum/write_tally.h"
 #include "replica/replica.h"
 #include "request/operation.h"
@@ -30,16 +30,16 @@ class GuardedWrite {
  public:
   enum class Outcome : uint8_t {
     kOpen,
-    kDecided,     // a majority has it, and it shows here
-    kKept,        // a majority has it: what becomes of it its decision says
-    kNobodyTook,  // nor will anybody: the commands may be run again
-    kUnknown      // all have answered, and too few have taken it
+    kDecided,   // a majority has it, and it shows here
+    kPrepared,  // a majority has it: what becomes of it its decision says
+    kRejected,  // nor will anybody: the commands may be run again
+    kUnknown    // all have answered, and too few have taken it
   };
 
   // Of its stripe. All of them outlive it, and so does this.
   struct Deps {
     Stripe& stripe;
-    const PrimaryParts& node;
+    const PrimaryDeps& node;
     HeldGrants& grants;
     std::span<FrameSender> senders;  // by loop
   };
@@ -68,9 +68,9 @@ class GuardedWrite {
   bool SendWhole(Peer to, const Turn& turn);
   Outcome Evaluate(const Turn& turn);
 
-  // Commits or aborts a prepared share, here and at the replicas. REQUIRES: kept()
+  // Commits or aborts a prepared share, here and at the replicas. REQUIRES: prepared()
   void Conclude(bool done, const Turn& turn);
-  bool kept() const { return kept_; }
+  bool prepared() const { return prepared_; }
   bool is_kept_aside() const { return is_kept_aside_; }
   const Guarded& message() const {
     CHECK(is_kept_aside_);
@@ -118,7 +118,7 @@ class GuardedWrite {
   bool is_kept_aside_ = false;
   bool awaits_sync_ = false;
   bool withdrawn_ = false;
-  bool kept_ = false;
+  bool prepared_ = false;
   bool decided_ = false;
   uint64_t since_ = 0;  // of the grant under which it was sent
   uint64_t sequence_ = 0;

@@ -35,8 +35,8 @@ uint64_t LengthAfterWaitMs(const Rules& rules, uint64_t begun_ms, const Turn& tu
 }
 
 // Grants reach no further than this, but for a millisecond at a time.
-uint64_t HorizonOf(const PrimaryParts& parts, const Turn& turn) {
-  return TimeOfMs(parts.clock.TimeMs(turn.now_ms) + NamedAheadMaxMs(parts.settings) / 4);
+uint64_t HorizonOf(const PrimaryDeps& deps, const Turn& turn) {
+  return TimeOfMs(deps.clock.TimeMs(turn.now_ms) + NamedAheadMaxMs(deps.settings) / 4);
 }
 
 // While links are broken only the primary asks for a vnode, and only if a majority answers it. The
@@ -58,20 +58,20 @@ bool HeldGrants::Held::HasAnswered(Peer peer) const {
 }
 
 HeldGrants::Held* HeldGrants::Find(uint32_t vnode) const {
-  const size_t place = vnode / parts_.stripes.size();
+  const size_t place = vnode / deps_.stripes.size();
   Held* const held = place < held_.size() ? held_[place].get() : nullptr;
   return held != nullptr && held->vnode == vnode ? held : nullptr;
 }
 
 void HeldGrants::Fetch(uint32_t vnode) const {
-  const size_t place = vnode / parts_.stripes.size();
+  const size_t place = vnode / deps_.stripes.size();
   if (place < held_.size() && held_[place] != nullptr)
     Prefetch(held_[place].get(), sizeof(Held) / 2);
 }
 
 HeldGrants::Held& HeldGrants::Of(uint32_t vnode) {
-  CHECK(parts_.stripes.IndexOf(vnode) == index_);
-  const size_t place = vnode / parts_.stripes.size();
+  CHECK(deps_.stripes.IndexOf(vnode) == index_);
+  const size_t place = vnode / deps_.stripes.size();
   if (place >= held_.size()) held_.resize(place + 1);
   if (held_[place] == nullptr) {
     held_[place] = std::make_unique<Held>();
@@ -82,12 +82,12 @@ HeldGrants::Held& HeldGrants::Of(uint32_t vnode) {
 
 bool HeldGrants::Has(uint32_t vnode, const Turn& turn) const {
   Held* const held = Find(vnode);
-  return held != nullptr && held->until > parts_.clock.Peek(turn.now_ms) + 2 &&
+  return held != nullptr && held->until > deps_.clock.Peek(turn.now_ms) + 2 &&
          held->replicas.IsSameAs(turn.view->ReplicasOf(vnode));
 }
 
 uint64_t HeldGrants::SinceOf(uint32_t vnode) const {
-  if (Sabotaged(parts_.settings.rules.grants)) return 1;
+  if (Sabotaged(deps_.settings.rules.grants)) return 1;
   Held* const held = Find(vnode);
   return held == nullptr ? 0 : held->since;
 }
@@ -112,7 +112,7 @@ void HeldGrants::Doubt(uint32_t vnode) {
 std::optional<uint64_t> HeldGrants::RootToCompare(uint32_t vnode, Held& held, const Turn& turn) {
   held.same = {};
   if (held.until == 0) held.fresh_since = 0;
-  if (IsFresh(vnode) || parts_.settings.anti_entropy_ms == 0) return {};
+  if (IsFresh(vnode) || deps_.settings.anti_entropy_ms == 0) return {};
   const auto root = stripe_.RootOf(turn.view->topology().SlotsOf(vnode));
   if (root.has_value()) held.same.push_back(kSelf);
   return root;
@@ -126,10 +126,10 @@ bool HeldGrants::Use(uint32_t vnode, const Turn& turn) {
   return true;
 }
 
-bool HeldGrants::Want(uint32_t vnode, uint64_t work, const Turn& turn) {
+bool HeldGrants::Want(uint32_t vnode, uint64_t batch, const Turn& turn) {
   if (Use(vnode, turn)) return true;
   Held& held = Of(vnode);
-  held.waiting.push_back(work);
+  held.waiting.push_back(batch);
   due_ms_ = 0;  // if it may not be asked for yet
   if (held.round == 0 && MayAsk(vnode, held, turn)) {
     held.asked_again = 0;
@@ -140,9 +140,9 @@ bool HeldGrants::Want(uint32_t vnode, uint64_t work, const Turn& turn) {
 
 void HeldGrants::WantForReads(uint32_t vnode, const Turn& turn) {
   SLOW_CHECK(stripe_.mutex().IsHeld());
-  if (Sabotaged(parts_.settings.rules.grants) || !IsPrimary(vnode, turn)) return;
+  if (Sabotaged(deps_.settings.rules.grants) || !IsPrimary(vnode, turn)) return;
   Held& held = Of(vnode);
-  const bool lately = turn.now_ms < held.asked_ms + parts_.settings.grant_tenure_ms;
+  const bool lately = turn.now_ms < held.asked_ms + deps_.settings.grant_tenure_ms;
   if (held.round == 0 && !lately && MayAsk(vnode, held, turn)) Ask({vnode}, turn);
 }
 
@@ -151,10 +151,10 @@ void HeldGrants::WantForReads(uint32_t vnode, const Turn& turn) {
 // sync serve them. So do some stripes, whose messages then leave in one frame; but not all of a
 // node's, as that would keep its clients waiting.
 uint64_t HeldGrants::RenewalMs(const Held& held, const Turn& turn) const {
-  const Settings& settings = parts_.settings;
-  const uint64_t now = parts_.clock.Peek(turn.now_ms);
+  const Settings& settings = deps_.settings;
+  const uint64_t now = deps_.clock.Peek(turn.now_ms);
   // Beyond the horizon a grant lasts until a takeover ends it, which the next write notices.
-  if (now >= HorizonOf(parts_, turn)) return turn.now_ms + settings.grant_ms;
+  if (now >= HorizonOf(deps_, turn)) return turn.now_ms + settings.grant_ms;
   const uint64_t length_ms = LengthMs(held, now, turn);
   const uint64_t ends_ms = turn.now_ms + (held.until > now ? MsOfTime(held.until - now) : 0);
   const uint64_t apart_ms = length_ms / 2;
@@ -177,8 +177,8 @@ void HeldGrants::GiveUp(uint32_t vnode, const Turn& turn) {
 // back and forth, and each time the dots would have to be later than all that was granted. Nor may
 // this node's own replica have it granted to another who reads under a lease.
 bool HeldGrants::MayAsk(uint32_t vnode, const Held& held, const Turn& turn) {
-  if (!MayCompete(parts_.settings.rules, vnode, *turn.view)) return false;
-  if (held.lost_ms != 0 && turn.now_ms < held.lost_ms + parts_.settings.grant_tenure_ms) {
+  if (!MayCompete(deps_.settings.rules, vnode, *turn.view)) return false;
+  if (held.lost_ms != 0 && turn.now_ms < held.lost_ms + deps_.settings.grant_tenure_ms) {
     return false;
   }
   return !IsLeasedToAnother(vnode, turn);
@@ -186,33 +186,33 @@ bool HeldGrants::MayAsk(uint32_t vnode, const Held& held, const Turn& turn) {
 
 bool HeldGrants::IsLeasedToAnother(uint32_t vnode, const Turn& turn) {
   return IsAnothers(stripe_.grants().Of(vnode), turn) &&
-         parts_.lease_keeper.IsLeased(stripe_, vnode, kSelf, turn);
+         deps_.lease_keeper.IsLeased(stripe_, vnode, kSelf, turn);
 }
 
 bool HeldGrants::IsAnothers(const Grant& grant, const Turn& turn) const {
-  return grant.holder == 0 ? parts_.leases.IsYoung(turn.steady_us)
-                           : grant.holder != parts_.clock.actor();
+  return grant.holder == 0 ? deps_.leases.IsYoung(turn.steady_us)
+                           : grant.holder != deps_.clock.actor();
 }
 
 // Whoever is not the primary any more lets its grants run out: the one who is asks for them.
 bool HeldGrants::IsPrimary(uint32_t vnode, const Turn& turn) const {
   return turn.view->PrimaryOf(vnode) == kSelf ||
-         Sabotaged(parts_.settings.rules.first_alive_is_primary);
+         Sabotaged(deps_.settings.rules.first_alive_is_primary);
 }
 
 bool HeldGrants::IsWaitedFor(const Held& held) const {
   return std::ranges::any_of(held.waiting,
-                             [this](uint64_t work) { return owner_.WaitsForGrant(work); });
+                             [this](uint64_t batch) { return owner_.WaitsForGrant(batch); });
 }
 
 // How far ahead times are asked for: as long as the vnode has been ours without a break. Whoever
 // takes over names times above those, so two nodes that take a vnode from each other again and
 // again would push all clocks ahead of the time.
 uint64_t HeldGrants::LengthMs(const Held& held, uint64_t now, const Turn& turn) const {
-  const uint64_t longest = parts_.settings.grant_ms;
+  const uint64_t longest = deps_.settings.grant_ms;
   const uint64_t held_ms = held.until == 0 || now < held.since ? 0 : MsOfTime(now - held.since);
   // Half of it has to outlast the question, a base read and the renewal.
-  const uint64_t first_ms = parts_.settings.grant_first_ms + 6 * turn.view->longest_round_trip_ms();
+  const uint64_t first_ms = deps_.settings.grant_first_ms + 6 * turn.view->longest_round_trip_ms();
   return std::clamp(std::max(held_ms, held.least_ms), std::min(first_ms, longest), longest);
 }
 
@@ -221,8 +221,8 @@ uint64_t HeldGrants::LengthMs(const Held& held, uint64_t now, const Turn& turn) 
 // the time a clock does not run by itself, and a millisecond has room for 65,536 dots.
 uint64_t HeldGrants::UntilToAsk(const Held& held, uint64_t from, const Turn& turn) const {
   const uint64_t until = from + TimeOfMs(LengthMs(held, from, turn));
-  if (Sabotaged(parts_.settings.rules.bound_takeovers)) return until;
-  return std::min(until, std::max(HorizonOf(parts_, turn), from + TimeOfMs(1)));
+  if (Sabotaged(deps_.settings.rules.bound_takeovers)) return until;
+  return std::min(until, std::max(HorizonOf(deps_, turn), from + TimeOfMs(1)));
 }
 
 // When a vnode changes hands in order, as a node stops or has started, all live replicas are waited
@@ -230,7 +230,7 @@ uint64_t HeldGrants::UntilToAsk(const Held& held, uint64_t from, const Turn& tur
 // in flight are over: an earlier write of this node would force it to withdraw them, and their
 // outcome would be unknown. And a majority must not rest on a node that is about to end.
 PeerList HeldGrants::AwaitedFor(uint32_t vnode, const Turn& turn) const {
-  const bool is_held = stripe_.grants().Of(vnode).until > parts_.clock.Peek(turn.now_ms);
+  const bool is_held = stripe_.grants().Of(vnode).until > deps_.clock.Peek(turn.now_ms);
   const std::optional<Peer> holder = stripe_.grants().HolderOf(vnode);
   const bool holder_stands_aside = is_held && holder.value_or(kSelf) != kSelf &&
                                    turn.view->alive(*holder) && turn.view->refuses_writes(*holder);
@@ -244,7 +244,7 @@ PeerList HeldGrants::AwaitedFor(uint32_t vnode, const Turn& turn) const {
 // that order.
 void HeldGrants::Ask(const std::vector<uint32_t>& vnodes, const Turn& turn) {
   SLOW_CHECK(stripe_.mutex().IsHeld());
-  DotClock& clock = parts_.clock;
+  DotClock& clock = deps_.clock;
   const uint64_t round = RoundOf(index_, ++last_round_);
   due_ms_ = 0;
   Prepares asks;
@@ -252,7 +252,7 @@ void HeldGrants::Ask(const std::vector<uint32_t>& vnodes, const Turn& turn) {
     Held& held = Of(vnode);
     const Grant& own = stripe_.grants().Of(vnode);
     uint64_t from = clock.Peek(turn.now_ms);
-    if (own.holder != parts_.clock.actor()) from = std::max(from, own.until + 1);
+    if (own.holder != deps_.clock.actor()) from = std::max(from, own.until + 1);
     if (held.round == 0) held.awaited = AwaitedFor(vnode, turn);
     if (held.asked_again > 0) held.awaited = {};
     held.round = round;
@@ -265,13 +265,13 @@ void HeldGrants::Ask(const std::vector<uint32_t>& vnodes, const Turn& turn) {
     held.granted_by.clear();
     // Too far ahead, or leased: the question is given up when it is due again.
     if (!clock.Hear(from, turn.now_ms)) continue;
-    if (IsAnothers(own, turn) && !parts_.lease_keeper.EndLeases(stripe_, vnode, kSelf, turn))
+    if (IsAnothers(own, turn) && !deps_.lease_keeper.EndLeases(stripe_, vnode, kSelf, turn))
       continue;
     const Grants::Answer answer =
-        stripe_.OnPrepare(vnode, parts_.clock.actor(), from, held.asked.until);
+        stripe_.OnPrepare(vnode, deps_.clock.actor(), from, held.asked.until);
     if (!answer.granted) continue;  // another has it until the end of time: nothing lies beyond
     stripe_.grants().HeldBy(vnode, kSelf);
-    if (answer.taken_over) parts_.lease_keeper.NoteChange(vnode);
+    if (answer.taken_over) deps_.lease_keeper.NoteChange(vnode);
     held.granted_by.emplace_back(answer.since, kSelf);
     held.asked.root = RootToCompare(vnode, held, turn);
     for (Peer peer : held.replicas) {
@@ -288,15 +288,15 @@ void HeldGrants::Ask(const std::vector<uint32_t>& vnodes, const Turn& turn) {
 
 bool HeldGrants::AskAgain(Held& held, Prepares* asks, const Turn& turn) {
   const ClusterView& view = *turn.view;
-  const Rules& rules = parts_.settings.rules;
+  const Rules& rules = deps_.settings.rules;
   const Grant& own = stripe_.grants().Of(held.vnode);
   const auto is_linked = [&view](Peer peer) { return view.link_up(peer); };
-  const bool is_contested = !held.HasAnswered(kSelf) || own.holder != parts_.clock.actor() ||
+  const bool is_contested = !held.HasAnswered(kSelf) || own.holder != deps_.clock.actor() ||
                             std::ranges::any_of(held.refused_by, is_linked);
   if (is_contested) held.least_ms = 0;
   if (is_contested || held.awaited.size() > 0) return false;
   held.least_ms = std::max(held.least_ms, LengthAfterWaitMs(rules, held.begun_ms, turn));
-  const bool is_same = held.asked.until > parts_.clock.Peek(turn.now_ms) &&
+  const bool is_same = held.asked.until > deps_.clock.Peek(turn.now_ms) &&
                        held.asked_epoch == view.dealt_epoch() &&
                        held.replicas.IsSameAs(view.ReplicasOf(held.vnode));
   if (!is_same || Sabotaged(rules.keep_grant_tally)) return false;
@@ -312,13 +312,13 @@ void HeldGrants::Send(Prepares asks, const Turn& turn) const {
   for (auto& [to, prepare] : asks) {
     const auto [peer, round] = to;
     prepare.id = round;
-    prepare.actor = parts_.clock.actor();
+    prepare.actor = deps_.clock.actor();
     prepare.of_epoch = turn.view->dealt_epoch();
-    turn.out->sends.push_back({peer, parts_.stripes.LaneOf(index_), std::move(prepare)});
+    turn.out->sends.push_back({peer, deps_.stripes.LaneOf(index_), std::move(prepare)});
   }
 }
 
-void HeldGrants::OnPrepared(Peer from, const Prepared& prepared, const Turn& turn) {
+void HeldGrants::OnGrantReply(Peer from, const Prepared& prepared, const Turn& turn) {
   if (prepared.id == 0) return;  // it would match every vnode that is not being asked for
   for (const Prepared::Item& item : prepared.items) {
     Held* const asked = Find(item.vnode);
@@ -330,7 +330,7 @@ void HeldGrants::OnPrepared(Peer from, const Prepared& prepared, const Turn& tur
       if (item.same) held.same.push_back(from);
     } else {
       held.refused_by.push_back(from);
-      parts_.clock.Hear(item.refused_below, turn.now_ms);
+      deps_.clock.Hear(item.refused_below, turn.now_ms);
     }
     OnAnswered(item.vnode, turn);
   }
@@ -356,12 +356,12 @@ void HeldGrants::OnAnswered(uint32_t vnode, const Turn& turn) {
     if (std::ranges::any_of(held.awaited, has_refused) && held.refused++ == 0) {
       return Ask({vnode}, turn);  // for a later time, which it has named
     }
-    const bool careless = Sabotaged(parts_.settings.rules.notice_broken_grant) && held.since != 0;
+    const bool careless = Sabotaged(deps_.settings.rules.notice_broken_grant) && held.since != 0;
     if (since > held.since && !careless) held.since = since;
     if (held.same.Has(kSelf) && held.replicas.IsMajority(held.same)) held.fresh_since = held.since;
     held.until = held.asked.until;
     held.least_ms =
-        std::max(held.least_ms, LengthAfterWaitMs(parts_.settings.rules, held.begun_ms, turn));
+        std::max(held.least_ms, LengthAfterWaitMs(deps_.settings.rules, held.begun_ms, turn));
     due_ms_ = 0;
     return EndAsking(vnode, true, turn);
   }
@@ -383,8 +383,8 @@ void HeldGrants::EndAsking(uint32_t vnode, bool granted, const Turn& turn) {
   held.takes_over = false;
   held.refused = 0;
   held.asked_again = 0;
-  for (uint64_t work : std::exchange(held.waiting, {})) {
-    if (owner_.WaitsForGrant(work)) owner_.OnGrantEnded(work, granted, turn);
+  for (uint64_t batch : std::exchange(held.waiting, {})) {
+    if (owner_.WaitsForGrant(batch)) owner_.OnGrantEnded(batch, granted, turn);
   }
 }
 
@@ -403,14 +403,14 @@ void HeldGrants::OnLinkUp() {
 void HeldGrants::TakeOver(const Turn& turn) {
   dealt_epoch_ = turn.view->dealt_epoch();
   // A node that has just started takes itself for the primary until enough of its links are up.
-  if (parts_.cluster.stands_down()) return;
-  const uint64_t now = parts_.clock.Peek(turn.now_ms);
+  if (deps_.cluster.stands_down()) return;
+  const uint64_t now = deps_.clock.Peek(turn.now_ms);
   // Some clock is, or was, ahead: who has a vnode then keeps it from others until that time.
-  if (MsOfTime(now) > turn.time_ms + parts_.settings.grant_ms) return;
+  if (MsOfTime(now) > turn.time_ms + deps_.settings.grant_ms) return;
   for (uint32_t vnode = index_; vnode < turn.view->topology().vnode_count();
-       vnode += parts_.stripes.size()) {
+       vnode += deps_.stripes.size()) {
     const Grant& grant = stripe_.grants().Of(vnode);
-    const bool is_anothers = grant.holder != 0 && grant.holder != parts_.clock.actor();
+    const bool is_anothers = grant.holder != 0 && grant.holder != deps_.clock.actor();
     if (is_anothers && grant.until > now && IsPrimary(vnode, turn) && turn.view->IsReplica(vnode)) {
       Of(vnode).takes_over = true;
       due_ms_ = 0;
@@ -420,7 +420,7 @@ void HeldGrants::TakeOver(const Turn& turn) {
 
 // Looks at all vnodes only when one of them may be due: there are many, and ticks are frequent.
 void HeldGrants::OnTick(const Turn& turn) {
-  if (parts_.cluster.stands_down() || turn.view->sync_state(kSelf).yields ||
+  if (deps_.cluster.stands_down() || turn.view->sync_state(kSelf).yields ||
       !turn.view->cuts().empty()) {
     hands_over_until_ms_ = turn.now_ms + kHandOverMs;
   }
@@ -433,10 +433,10 @@ void HeldGrants::OnTick(const Turn& turn) {
     if (each == nullptr) continue;
     Held& held = *each;
     const uint32_t vnode = held.vnode;
-    if (!MayCompete(parts_.settings.rules, vnode, *turn.view)) {
+    if (!MayCompete(deps_.settings.rules, vnode, *turn.view)) {
       if (held.round != 0 || !held.waiting.empty()) failed.push_back(vnode);
     } else if (held.round != 0) {
-      const uint64_t apart_ms = ApartMs(parts_.clock.actor(), held.asked_again);
+      const uint64_t apart_ms = ApartMs(deps_.clock.actor(), held.asked_again);
       const uint64_t again_ms = held.asked_ms + AskAgainMs(held.asked_again, *turn.view) + apart_ms;
       due_ms_ = std::min(due_ms_, again_ms);
       if (turn.now_ms < again_ms) continue;

@@ -23,7 +23,7 @@
 
 #include "message/outbox.h"
 #include "message/record_messages.h"
-#include "primary/primary_parts.h"
+#include "primary/primary_deps.h"
 #include "replica/stripe.h"
 #include "request/operation.h"
 
@@ -31,19 +31,19 @@ namespace kindred {
 
 class HeldGrants {
  public:
-  // Whose works, by number, wait for grants.
+  // Whose batches, by number, wait for grants.
   class Owner {
    public:
-    virtual bool WaitsForGrant(uint64_t work) const = 0;
+    virtual bool WaitsForGrant(uint64_t batch) const = 0;
     // It has been granted, or is another's.
-    virtual void OnGrantEnded(uint64_t work, bool granted, const Turn& turn) = 0;
+    virtual void OnGrantEnded(uint64_t batch, bool granted, const Turn& turn) = 0;
 
    protected:
     ~Owner() = default;
   };
   // `index`: the stripe's.
-  HeldGrants(Stripe& stripe, const PrimaryParts& parts, uint32_t index, Owner& owner)
-      : stripe_(stripe), parts_(parts), index_(index), owner_(owner) {}
+  HeldGrants(Stripe& stripe, const PrimaryDeps& deps, uint32_t index, Owner& owner)
+      : stripe_(stripe), deps_(deps), index_(index), owner_(owner) {}
 
   // Whether dots may be named now, and for a moment longer.
   bool Has(uint32_t vnode, const Turn& turn) const;
@@ -56,15 +56,15 @@ class HeldGrants {
 
   // Something is to be written in the vnode. Returns Has.
   bool Use(uint32_t vnode, const Turn& turn);
-  // The same. False: the work waits, and the owner will hear of it.
-  bool Want(uint32_t vnode, uint64_t work, const Turn& turn);
+  // The same. False: the batch waits, and the owner will hear of it.
+  bool Want(uint32_t vnode, uint64_t batch, const Turn& turn);
   // Somebody reads a vnode that not all replicas have granted to this node, its primary: then no
   // lease covers it (state/cache_generations.h).
   void WantForReads(uint32_t vnode, const Turn& turn);
   // Another has the vnode, or asks for it.
   void GiveUp(uint32_t vnode, const Turn& turn);
 
-  void OnPrepared(Peer from, const Prepared& prepared, const Turn& turn);
+  void OnGrantReply(Peer from, const Prepared& prepared, const Turn& turn);
   // Some peer can be reached again: the next tick asks anew.
   void OnLinkUp();
   void OnTick(const Turn& turn);
@@ -93,7 +93,7 @@ class HeldGrants {
     PeerList same;             // who had this root; without this node if that is in doubt
     PeerList refused_by;       // or not to be reached
     std::vector<std::pair<uint64_t, Peer>> granted_by;  // and without a break since when
-    std::vector<uint64_t> waiting;                      // works
+    std::vector<uint64_t> waiting;                      // batches
 
     bool HasAnswered(Peer peer) const;
   };
@@ -121,7 +121,7 @@ class HeldGrants {
   void EndAsking(uint32_t vnode, bool granted, const Turn& turn);
 
   Stripe& stripe_;
-  const PrimaryParts& parts_;
+  const PrimaryDeps& deps_;
   const uint32_t index_;
   Owner& owner_;
   uint64_t last_round_ = 0;

@@ -45,13 +45,13 @@ void KeepEdits(const Record& base, bool is_decided, Guarded::Item* item) {
 
 }  // namespace
 
-bool NameItem(const PrimaryParts& parts, const BaseRecords& base, size_t i, uint64_t until,
+bool NameItem(const PrimaryDeps& deps, const BaseRecords& base, size_t i, uint64_t until,
               uint64_t now_ms, Guarded::Item* item) {
-  if (!parts.clock.HearRecord(base[i], now_ms)) return false;
+  if (!deps.clock.HearRecord(base[i], now_ms)) return false;
   item->key = base.entries()[i]->key();
   item->base = base[i].context;
   item->flushed = base.FlushedOf(i);
-  item->dot = {parts.clock.actor(), parts.clock.NameGuarded(until, now_ms)};
+  item->dot = {deps.clock.actor(), deps.clock.NameGuarded(until, now_ms)};
   return item->dot.time != 0;
 }
 
@@ -60,11 +60,11 @@ HistoryEntry::Link LinkOf(const Guarded::Item& item, const BaseRecords& base, si
   return {item.dot, Sabotaged(rules.inherit_completions) ? Dot() : base.HeadOf(i, rules)};
 }
 
-bool NameChanges(const PrimaryParts& parts, const BaseRecords& base, std::vector<Change> changes,
+bool NameChanges(const PrimaryDeps& deps, const BaseRecords& base, std::vector<Change> changes,
                  absl::FunctionRef<bool(size_t key)> may_mark, bool alone, uint64_t until,
                  uint64_t now_ms, NamedChanges* named) {
   SLOW_CHECK(!Stripe::Mutex::IsNoneHeld());
-  DotClock& clock = parts.clock;
+  DotClock& clock = deps.clock;
   auto& [message, entries, patches, history] = *named;
   // Who lacks something is sent the whole.
   const auto travels_in_part = [&](size_t i) {
@@ -73,7 +73,7 @@ bool NameChanges(const PrimaryParts& parts, const BaseRecords& base, std::vector
   // A long string that only gets a new name travels as an empty delta.
   const auto is_long_and_known = [&](size_t i) {
     return !alone && !base.Differs(i) && base[i].versions.size() == 1 &&
-           StringBytesOf(base[i]) > parts.settings.fetched_string_bytes_max;
+           StringBytesOf(base[i]) > deps.settings.fetched_string_bytes_max;
   };
   bool in_parts = false;
   for (size_t i = 0; i < changes.size(); ++i) in_parts = in_parts || travels_in_part(i);
@@ -83,11 +83,11 @@ bool NameChanges(const PrimaryParts& parts, const BaseRecords& base, std::vector
   };
   for (size_t i = 0; i < base.size(); ++i)
     in_parts = in_parts || (!is_changed(i) && is_long_and_known(i) && !may_mark(i));
-  const bool names_all = changes.empty() || (!alone && !Sabotaged(parts.settings.rules.mark_reads));
+  const bool names_all = changes.empty() || (!alone && !Sabotaged(deps.settings.rules.mark_reads));
   message.items.reserve(base.size());
   for (size_t i = 0; i < base.size(); ++i) {
     if (!names_all && !is_changed(i)) continue;
-    if (NameItem(parts, base, i, until, now_ms, &message.items.emplace_back())) continue;
+    if (NameItem(deps, base, i, until, now_ms, &message.items.emplace_back())) continue;
     message.items.pop_back();
     for (const Guarded::Item& unused : message.items) clock.Settle(unused.dot.time, false, 0);
     return false;
@@ -108,7 +108,7 @@ bool NameChanges(const PrimaryParts& parts, const BaseRecords& base, std::vector
     if (!changed && !item.is_marker() && is_long_and_known(i))
       patches.back() = {Change::What::kDelta, Kind::kString, item.change.expires_ms, {}};
     if (!item.is_marker() && (i < kLinkedPagesMax || !IsPageKey(item.key)))
-      history.links.push_back(LinkOf(item, base, i, parts.settings.rules));
+      history.links.push_back(LinkOf(item, base, i, deps.settings.rules));
     entries.push_back(base.entries()[i]);
   }
   return true;

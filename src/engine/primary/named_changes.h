@@ -7,7 +7,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "primary/base_records.h"
-#include "primary/primary_parts.h"
+#include "primary/primary_deps.h"
 
 namespace kindred {
 
@@ -26,12 +26,12 @@ struct NamedChanges {
 //
 // `alone`: there is no other replica. False: no dots are left before `until`, where the grant ends.
 // REQUIRES: the stripe's lock.
-bool NameChanges(const PrimaryParts& parts, const BaseRecords& base, std::vector<Change> changes,
+bool NameChanges(const PrimaryDeps& deps, const BaseRecords& base, std::vector<Change> changes,
                  absl::FunctionRef<bool(size_t key)> may_mark, bool alone, uint64_t until,
                  uint64_t now_ms, NamedChanges* named);
 
 // Fills in the key, base, watermark and dot of the i-th record's item. False: as above.
-bool NameItem(const PrimaryParts& parts, const BaseRecords& base, size_t i, uint64_t until,
+bool NameItem(const PrimaryDeps& deps, const BaseRecords& base, size_t i, uint64_t until,
               uint64_t now_ms, Guarded::Item* item);
 HistoryEntry::Link LinkOf(const Guarded::Item& item, const BaseRecords& base, size_t i,
                           const Rules& rules);

@@ -17,15 +17,15 @@
 
 namespace kindred {
 
-struct PrimaryWork;
+struct OperationBatch;
 
 struct PendingWrite : GuardedWrite {
   using GuardedWrite::GuardedWrite;
 
   uint32_t slot = 0;
-  uint64_t doubt_ms = 0;        // when a prepared share stops waiting for its verdict, and asks
-  PrimaryWork* work = nullptr;  // null: one command or share, which has the next two
-  uint64_t sent_us = 0;         // by Turn::steady_us; 0: its replication has been timed
+  uint64_t doubt_ms = 0;            // when a prepared share stops waiting for its verdict, and asks
+  OperationBatch* batch = nullptr;  // null: one command or share, which has the next two
+  uint64_t sent_us = 0;             // by Turn::steady_us; 0: its replication has been timed
   PendingReply command;
 };
 

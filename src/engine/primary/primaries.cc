@@ -26,21 +26,20 @@ void MoveLockTo(Stripe& stripe, std::unique_lock<Stripe::Mutex>* lock) {
 
 }  // namespace
 
-Primaries::Primaries(const PrimaryParts& parts) : parts_(parts) {
-  for (uint32_t loop = 0; loop < parts_.stripes.lanes(); ++loop)
-    senders_.emplace_back(parts_, loop);
-  for (uint32_t index = 0; index < parts_.stripes.size(); ++index) {
-    primaries_.push_back(std::make_unique<Primary>(parts_.stripes[index], parts_, senders_, index));
+Primaries::Primaries(const PrimaryDeps& deps) : deps_(deps) {
+  for (uint32_t loop = 0; loop < deps_.stripes.lanes(); ++loop) senders_.emplace_back(deps_, loop);
+  for (uint32_t index = 0; index < deps_.stripes.size(); ++index) {
+    primaries_.push_back(std::make_unique<Primary>(deps_.stripes[index], deps_, senders_, index));
   }
 }
 
 void Primaries::OnAck(Peer from, const AckFrame& ack, const Turn& turn) {
   SLOW_CHECK(Stripe::Mutex::IsNoneHeld());
-  const Changes::Place first = parts_.changes.Find(ack.id);
+  const Changes::Place first = deps_.changes.Find(ack.id);
   if (first.frame == nullptr || (ack.id & kFrameBit) == 0) return;
   const SentFrame& frame = *first.frame;
   const Changes::Indexes news =
-      ack.heard ? Changes::Indexes() : parts_.changes.OnAck(from, first, ack.taken);
+      ack.heard ? Changes::Indexes() : deps_.changes.OnAck(from, first, ack.taken);
   const size_t end = std::min(frame.writes.size(), first.index + ack.taken.size());
   if (turn.loop == frame.lane) {
     for (PartTally& part : first.frame->parts) CountAck(from, ack, first, part, turn);
@@ -53,8 +52,8 @@ void Primaries::OnAck(Peer from, const AckFrame& ack, const Turn& turn) {
     const char state = ack.taken[i - first.index];
     const bool vouches = state == AckFrame::kTaken && news[i] && ack.standing.has_value();
     if (state == AckFrame::kNotTaken || !NeedsOwnAck(frame, i, vouches, turn)) continue;
-    const uint32_t stripe = parts_.stripes.IndexOf(frame.writes[i].vnode);
-    MoveLockTo(parts_.stripes[stripe], &lock);
+    const uint32_t stripe = deps_.stripes.IndexOf(frame.writes[i].vnode);
+    MoveLockTo(deps_.stripes[stripe], &lock);
     for (fetched = std::max(fetched, i); fetched < std::min(end, i + kFetchedAhead); ++fetched)
       FetchWrite(frame.writes[fetched]);
     primaries_[stripe]->OnAck(from, frame, i, ack.heard, vouches ? &*ack.standing : nullptr, turn);
@@ -68,7 +67,7 @@ bool Primaries::NeedsOwnAck(const SentFrame& frame, size_t index, bool vouches,
   if (part == nullptr || turn.loop != frame.lane || part->state == PartTally::State::kSplit)
     return true;
   return vouches && std::ranges::any_of(frame.KeysOf(index), [&](const SentFrame::Key& key) {
-           return key.size != 0 && !parts_.changes.HasUndecided(frame.NameOf(key));
+           return key.size != 0 && !deps_.changes.HasUndecided(frame.NameOf(key));
          });
 }
 
@@ -82,12 +81,12 @@ void Primaries::CountAck(Peer from, const AckFrame& ack, const Changes::Place& f
     return;
   const SentFrame& frame = *first.frame;
   if (!std::ranges::all_of(part.shares, is_taken) &&
-      !Sabotaged(parts_.settings.rules.tally_whole_acks))
+      !Sabotaged(deps_.settings.rules.tally_whole_acks))
     return Split(frame, part, turn);
   WriteTally& answers = part.answers;
   ack.heard ? answers.AddHeard(from) : answers.AddAck(from);
   if (!answers.OwnWouldDo() && !answers.AllAnswered()) return;
-  if (answers.Decided() || part.sequence <= parts_.store.durable())
+  if (answers.Decided() || part.sequence <= deps_.store.durable())
     return TellShares(frame, part, turn);
   if (!std::exchange(part.awaits_sync, true))
     turn.out->syncs.push_back({EntryId(frame.id, part.shares.front()), part.sequence});
@@ -95,7 +94,7 @@ void Primaries::CountAck(Peer from, const AckFrame& ack, const Changes::Place& f
 
 void Primaries::OnSynced(uint64_t id, const Turn& turn) {
   SLOW_CHECK(Stripe::Mutex::IsNoneHeld());
-  const Changes::Place place = parts_.changes.Find(id);
+  const Changes::Place place = deps_.changes.Find(id);
   PartTally* const part = place.frame == nullptr ? nullptr : place.frame->writes[place.index].part;
   if (part != nullptr && part->state == PartTally::State::kCounting)
     TellShares(*place.frame, *part, turn);
@@ -105,8 +104,8 @@ void Primaries::TellShares(const SentFrame& frame, PartTally& part, const Turn& 
   bool have_voted = true;
   std::unique_lock<Stripe::Mutex> lock;
   for (size_t i = 0, fetched = 0; i < part.shares.size(); ++i) {
-    const uint32_t stripe = parts_.stripes.IndexOf(frame.writes[part.shares[i]].vnode);
-    MoveLockTo(parts_.stripes[stripe], &lock);
+    const uint32_t stripe = deps_.stripes.IndexOf(frame.writes[part.shares[i]].vnode);
+    MoveLockTo(deps_.stripes[stripe], &lock);
     for (; fetched < std::min(part.shares.size(), i + kFetchedAhead); ++fetched)
       FetchWrite(frame.writes[part.shares[fetched]]);
     have_voted = primaries_[stripe]->OnPartTally(frame, part.shares[i], turn) && have_voted;
@@ -121,7 +120,7 @@ void Primaries::Split(const SentFrame& frame, PartTally& part, const Turn& turn)
 }
 
 bool Primaries::OnVerdict(const Verdict& verdict, size_t keys_max, const Turn& turn) {
-  Stripes& stripes = parts_.stripes;
+  Stripes& stripes = deps_.stripes;
   bool is_whole = true;
   std::vector<uint32_t> to_drain;
   SharePass pass(stripes);
@@ -142,12 +141,12 @@ bool Primaries::OnVerdict(const Verdict& verdict, size_t keys_max, const Turn& t
 
 void Primaries::OnNack(Peer from, const Nack& nack, const Turn& turn) {
   SLOW_CHECK(Stripe::Mutex::IsNoneHeld());
-  const Changes::Place place = parts_.changes.Find(nack.id);
+  const Changes::Place place = deps_.changes.Find(nack.id);
   if (place.frame == nullptr) return;
   PartTally* const part = place.frame->writes[place.index].part;
   if (part != nullptr && turn.loop == place.frame->lane) Split(*place.frame, *part, turn);
   const uint32_t vnode = place.frame->writes[place.index].vnode;
-  std::lock_guard lock(parts_.stripes.OfVnode(vnode).mutex());
+  std::lock_guard lock(deps_.stripes.OfVnode(vnode).mutex());
   OfVnode(vnode).OnNack(from, place, nack, turn);
 }
 

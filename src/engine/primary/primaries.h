@@ -10,20 +10,20 @@
 #include <vector>
 
 #include "primary/primary.h"
-#include "primary/primary_parts.h"
+#include "primary/primary_deps.h"
 
 namespace kindred {
 
 class Primaries {
  public:
-  explicit Primaries(const PrimaryParts& parts);
+  explicit Primaries(const PrimaryDeps& deps);
   Primaries(const Primaries&) = delete;
 
   // REQUIRES: the stripe's lock, for what is done with it.
   Primary& operator[](uint32_t stripe) { return *primaries_[stripe]; }
-  Primary& OfVnode(uint32_t vnode) { return *primaries_[parts_.stripes.IndexOf(vnode)]; }
+  Primary& OfVnode(uint32_t vnode) { return *primaries_[deps_.stripes.IndexOf(vnode)]; }
 
-  const ClusterState& cluster() const { return parts_.cluster; }
+  const ClusterState& cluster() const { return deps_.cluster; }
   FrameSender& SenderOf(uint32_t loop) { return senders_[loop]; }
 
   // Held while a part queues for locks, so that two parts have the same order in all queues.
@@ -41,7 +41,7 @@ class Primaries {
   // Calls act(stripe, primary) for the stripes whose time this loop keeps, each under its lock.
   template <typename Act>
   void ForLoop(uint32_t loop, const Act& act) {
-    Stripes& stripes = parts_.stripes;
+    Stripes& stripes = deps_.stripes;
     for (uint32_t index = loop; index < stripes.size(); index += stripes.lanes()) {
       std::lock_guard lock(stripes[index].mutex());
       act(stripes[index], *primaries_[index]);
@@ -55,7 +55,7 @@ class Primaries {
   void Split(const SentFrame& frame, PartTally& part, const Turn& turn);
   bool NeedsOwnAck(const SentFrame& frame, size_t index, bool vouches, const Turn& turn) const;
 
-  const PrimaryParts parts_;
+  const PrimaryDeps deps_;
   std::mutex arrival_mutex_;
   std::vector<FrameSender> senders_;  // by loop
   std::vector<std::unique_ptr<Primary>> primaries_;

@@ -34,7 +34,7 @@
 // A command of a frame is written at once if its key is free and fresh (TryWrite). All else waits
 // for some cause as an *operation*, and its write enters a later frame.
 //
-// A *work* is what runs at a time on some keys of a vnode: an operation, and with it those that
+// A *batch* is what runs at a time on some keys of a vnode: an operation, and with it those that
 // wait for nothing but its keys. That *batch* runs back to back (batch_run.h) and travels as one
 // write, so a hot key costs one round for all that have gathered, be they commands, transactions or
 // scripts. Its way:
@@ -43,8 +43,8 @@
 //     ^                                          |    \-> check (a quorum has the same) -> answer
 //     \--------- records that were missed <-----/
 //
-// The primary only leads works along it. Each step is an object's, which has its state: KeyQueues,
-// HeldGrants, BaseRecords, BatchRun, GuardedWrite or UnguardedWrite, Replier.
+// The primary only leads batches along it. Each step is an object's, which has its state:
+// KeyQueues, HeldGrants, BaseRecords, BatchRun, GuardedWrite or UnguardedWrite, Replier.
 //
 // Who meets a write of several keys whose outcome is unknown waits until it is concluded
 // (AwaitsConclusion).
@@ -67,15 +67,15 @@
 #include "absl/container/btree_set.h"
 #include "absl/container/flat_hash_map.h"
 #include "base/duration_histogram.h"
+#include "primary/fallback_actors.h"
 #include "primary/group_fetcher.h"
 #include "primary/guarded_write.h"
 #include "primary/held_grants.h"
 #include "primary/key_queues.h"
-#include "primary/primary_parts.h"
-#include "primary/primary_work.h"
+#include "primary/operation_batch.h"
+#include "primary/primary_deps.h"
 #include "primary/replier.h"
 #include "primary/round.h"
-#include "primary/stand_in_actors.h"
 #include "replica/changes.h"
 #include "replica/stripe.h"
 #include "request/operation.h"
@@ -88,8 +88,7 @@ struct Share;
 
 class Primary final : private HeldGrants::Owner {
  public:
-  Primary(Stripe& stripe, const PrimaryParts& parts, std::span<FrameSender> senders,
-          uint32_t index);
+  Primary(Stripe& stripe, const PrimaryDeps& deps, std::span<FrameSender> senders, uint32_t index);
   ~Primary();
 
   struct Origin {
@@ -105,8 +104,8 @@ class Primary final : private HeldGrants::Owner {
                 absl::FunctionRef<bool()> is_leased, const Turn& turn);
 
   // The same for a share of the job's part, whose entries the caller has pinned once.
-  bool TryPrepare(const Job& part, const Share& share, uint64_t request,
-                  const CachedRecords& entries, uint32_t vnode, const Turn& turn);
+  bool TryPrepareShare(const Job& part, const Share& share, uint64_t request,
+                       const CachedRecords& entries, uint32_t vnode, const Turn& turn);
   void FetchForWrite(uint32_t vnode);  // a hint that TryWrite follows
 
   struct ReadPause {
@@ -153,13 +152,13 @@ class Primary final : private HeldGrants::Owner {
   // Drain has to follow if it has_queues(), once the stripe's group batch is committed.
   bool OnVerdict(const Verdict& verdict, size_t* keys_left, const Turn& turn);
   bool has_queues() const { return !queues_.empty(); }
-  void Drain(const Turn& turn);  // begins the works that can begin
+  void Drain(const Turn& turn);  // begins the batches that can begin
   // Adds the decisions of the shares that are prepared and wait for their verdict.
   void ListPrepared(std::set<std::string>* decisions);
   // The decision cannot be looked up: refuses the commands that wait for its shares.
   void OnInDoubt(const std::string& decision, const Turn& turn);
-  // The records that a work has missed (Outbox::Missed), in that order.
-  void OnFound(uint64_t work, const CachedRecords& entries, const Turn& turn);
+  // The records that a batch has missed (Outbox::Missed), in that order.
+  void OnFound(uint64_t batch, const CachedRecords& entries, const Turn& turn);
   // The own log has got to where a round asked to hear of it.
   void OnSynced(uint64_t round, const Turn& turn);
 
@@ -192,57 +191,57 @@ class Primary final : private HeldGrants::Owner {
   // Nothing is being written.
   bool IsAtRest();
   // Record keys of all that has begun and is not over.
-  std::vector<std::string> KeysInWork();
+  std::vector<std::string> KeysInFlight();
   // Others may have writes of this life that do not show here: its actor must not go on after a
   // restart, as its next write would cover them.
   bool has_unknown() const { return !unknown_.empty(); }
 
  private:
-  using Work = PrimaryWork;
-  using State = WorkState;
+  using Batch = OperationBatch;
+  using State = BatchState;
 
-  // --- a work's way (primary.cc)
+  // --- a batch's way (primary.cc)
   void Begin(const OperationPtr& first, const Turn& turn);
-  void Start(Work& work, const Turn& turn);
-  static void TakeReplicas(Work& work, const Turn& turn);
-  void PassOn(Work& work, const Turn& turn);
+  void Start(Batch& batch, const Turn& turn);
+  static void TakeReplicas(Batch& batch, const Turn& turn);
+  void PassOn(Batch& batch, const Turn& turn);
   void PassOnWaiting(const Turn& turn);
-  void NeedGrant(Work& work, const Turn& turn);
-  bool WaitsForGrant(uint64_t work) const override;
-  void OnGrantEnded(uint64_t work, bool granted, const Turn& turn) override;
+  void NeedGrant(Batch& batch, const Turn& turn);
+  bool WaitsForGrant(uint64_t batch) const override;
+  void OnGrantEnded(uint64_t batch, bool granted, const Turn& turn) override;
 
-  void End(Work& work);
-  void EndWithoutQuorum(Work& work, Outcome outcome, const Turn& turn);
-  void Tick(Work& work, const Turn& turn);
+  void End(Batch& batch);
+  void EndWithoutQuorum(Batch& batch, Outcome outcome, const Turn& turn);
+  void Tick(Batch& batch, const Turn& turn);
   // For its operations, and those that wait for their keys.
-  void RenewDeadlines(Work& work, const Effort& effort, const Turn& turn);
+  void RenewDeadlines(Batch& batch, const RequestCost& cost, const Turn& turn);
   // A tick looks only at what is due.
-  void LookAt(Work& work, uint64_t at_ms);
-  void LookAt(PendingWrite& write, uint64_t at_ms);
+  void ScheduleTick(Batch& batch, uint64_t at_ms);
+  void ScheduleTick(PendingWrite& write, uint64_t at_ms);
   void TickDue(const Turn& turn);
-  // The works that have some of these keys, by number.
-  std::vector<Work*> HoldersOf(const CachedRecords& entries) const;
+  // The batches that have some of these keys, by number.
+  std::vector<Batch*> HoldersOf(const CachedRecords& entries) const;
 
   // --- batches (primary_batch.cc)
-  void Gather(Work& work, const Turn& turn);
-  // `validated`: a majority had the same records after the work had begun.
-  void Compute(Work& work, bool validated, const Turn& turn);
-  bool RefuseDisplaced(Work& work, const Turn& turn);  // true: some were, and the work has ended
-  bool MayHaveRival(const Work& work, const Turn& turn) const;
-  void RewriteFirst(Work& work, const Turn& turn);
-  void EndUnchanged(Work& work, bool validated, bool has_retry, const Turn& turn);
-  void Requeue(Work& work);  // ends it
+  void Gather(Batch& batch, const Turn& turn);
+  // `validated`: a majority had the same records after the batch had begun.
+  void Compute(Batch& batch, bool validated, const Turn& turn);
+  bool RefuseDisplaced(Batch& batch, const Turn& turn);  // true: some were, and the batch has ended
+  bool MayHaveRival(const Batch& batch, const Turn& turn) const;
+  void RewriteFirst(Batch& batch, const Turn& turn);
+  void EndUnchanged(Batch& batch, bool validated, bool has_retry, const Turn& turn);
+  void Requeue(Batch& batch);  // ends it
 
   // --- writing (primary_write.cc)
-  void Write(Work& work, std::vector<Change> changes, const Turn& turn);
-  void Evaluate(Work& work, const Turn& turn);
-  void AnswerWritten(Work& work, const Turn& turn);
-  void RunAgain(Work& work, const Turn& turn);
-  void AwaitReplicas(Work& work, const Turn& turn);  // it starts anew with a later tick
+  void Write(Batch& batch, std::vector<Change> changes, const Turn& turn);
+  void Evaluate(Batch& batch, const Turn& turn);
+  void AnswerWritten(Batch& batch, const Turn& turn);
+  void RunAgain(Batch& batch, const Turn& turn);
+  void AwaitReplicas(Batch& batch, const Turn& turn);  // it starts anew with a later tick
   bool IsHeld(std::span<CachedRecord* const> entries) const;
-  bool AwaitsFlush(Work& work, const Turn& turn);  // true: it starts anew with a later tick
+  bool AwaitsFlush(Batch& batch, const Turn& turn);  // true: it starts anew with a later tick
   bool IsFlushedSince(const std::string& decision, const BaseRecords& base) const;
-  void GiveUpWrite(Work& work, bool taken);
+  void GiveUpWrite(Batch& batch, bool taken);
   uint64_t Abandon(GuardedWrite& write, bool taken);
   PendingWrite* WriteAt(const SentFrame& frame, size_t index);  // null: it is over
   void JoinStep(std::string_view key, uint64_t time, Peer from, const Standing& standing,
@@ -251,7 +250,8 @@ class Primary final : private HeldGrants::Owner {
   // --- shares of transactions (primary_share.cc)
   void QueueShare(const OperationPtr& share, const Turn& turn);
   CachedRecords Unlock(const Operation& share);  // returns its keys that were not locked for it
-  bool GivesWay(const Commands& share, const CachedRecords& entries, const ClusterView& view);
+  bool MustAbortNoWait(const Commands& share, const CachedRecords& entries,
+                       const ClusterView& view);
   void AwaitVerdict(PendingWrite& share, const Turn& turn);
 
   // --- the write of one command or share (primary_command.cc)
@@ -270,70 +270,70 @@ class Primary final : private HeldGrants::Owner {
   Paused StateOf(const ReadPause& pause);
   bool IsPaused(std::span<CachedRecord* const> entries, uint64_t last_reader = UINT64_MAX) const;
   bool IsOver(uint64_t pause_until_ms, const Turn& turn) const;
-  bool AwaitsReaders(Work& work, const Turn& turn);  // true: it begins anew after them
+  bool AwaitsReaders(Batch& batch, const Turn& turn);  // true: it begins anew after them
   void MakeWayFor(const Operation& operation);
   void EndPauses(const Turn& turn);  // that are over
   void AnswerReaders(const Turn& turn);
 
   // --- what it may compute from (primary_base.cc)
   bool IsFresh(const BaseRecords& base, uint32_t vnode) const;
-  void NeedBase(Work& work, const Turn& turn);
-  void DoubtBase(Work& work);
-  void AskOthers(Work& work, State state, const Turn& turn);
-  void AskSilent(const Work& work, const Turn& turn);
-  bool MayKeepRound(const Work& work, const Turn& turn) const;
-  void TickQuestion(Work& work, uint64_t over_ms, const Turn& turn);
-  bool AwaitsConclusion(Work& work, const Turn& turn);
+  void NeedBase(Batch& batch, const Turn& turn);
+  void DoubtBase(Batch& batch);
+  void AskOthers(Batch& batch, State state, const Turn& turn);
+  void AskSilent(const Batch& batch, const Turn& turn);
+  bool MayKeepRound(const Batch& batch, const Turn& turn) const;
+  void TickQuestion(Batch& batch, uint64_t over_ms, const Turn& turn);
+  bool AwaitsConclusion(Batch& batch, const Turn& turn);
   void ConcludeTold(const std::vector<Guarded>& told, Peer from, const Turn& turn);
-  void OnConcluded(const Work& work);
+  void OnConcluded(const Batch& batch);
 
   // --- unguarded writes (primary_unguarded.cc)
-  void StartUnguarded(Work& work, const Turn& turn);
-  // False: a time is too far ahead, and the work has ended.
-  bool HearsContext(Work& work, const Record& base, const Context& seen, const Turn& turn);
-  void LetStandIn(Work& work, const Turn& turn);
-  UnguardedWrite& BeginUnguarded(Work& work, const Turn& turn);
-  void WriteUnguarded(Work& work, bool spread, const Turn& turn);
-  void EvaluateUnguarded(Work& work, const Turn& turn);
+  void StartUnguarded(Batch& batch, const Turn& turn);
+  // False: a time is too far ahead, and the batch has ended.
+  bool HearsContext(Batch& batch, const Record& base, const Context& seen, const Turn& turn);
+  void TrySloppyQuorum(Batch& batch, const Turn& turn);
+  UnguardedWrite& BeginUnguarded(Batch& batch, const Turn& turn);
+  void WriteUnguarded(Batch& batch, bool spread, const Turn& turn);
+  void EvaluateUnguarded(Batch& batch, const Turn& turn);
 
   // --- writes at LOCAL_QUORUM (primary_local.cc)
-  void StartLocal(Work& work, const Turn& turn);
-  void WriteLocal(Work& work, const Turn& turn);
-  void PassToAllSites(Work& work, const Turn& turn);
+  void StartLocal(Batch& batch, const Turn& turn);
+  void WriteLocal(Batch& batch, const Turn& turn);
+  void PassToAllSites(Batch& batch, const Turn& turn);
   bool MayHoldUpLocal(const Turn& turn) const;
-  bool MayHoldUpLocal(const Work& work, const Turn& turn) const;
-  bool HoldsUpLocal(const Work& work, const Turn& turn) const;
+  bool MayHoldUpLocal(const Batch& batch, const Turn& turn) const;
+  bool HoldsUpLocal(const Batch& batch, const Turn& turn) const;
 
   // --- rounds
-  Work* WorkOf(uint64_t round, State state);
-  void BeginRound(Work& work, State state, const Turn& turn);
-  void EndRound(Work& work);
-  void TimeSent(Work& work, const Turn& turn);
+  Batch* BatchOf(uint64_t round, State state);
+  void BeginRound(Batch& batch, State state, const Turn& turn);
+  void EndRound(Batch& batch);
+  void TimeSent(Batch& batch, const Turn& turn);
   void TimeReplicated(uint64_t& sent_us, const Turn& turn);
 
   Stripe& stripe_;
-  const PrimaryParts& parts_;
+  const PrimaryDeps& deps_;
   const uint32_t index_;
   HeldGrants grants_;
   const GuardedWrite::Deps write_deps_;
   PendingWrites writes_;
   OperationQueues queues_;
   Replier replier_;
-  StandInActors stand_in_actors_;
+  FallbackActors fallback_actors_;
   GroupFetcher fetcher_;
   std::vector<std::weak_ptr<const Operation>> conclusions_;  // that wait or run
   // Keys of which a guarded write has come to an unknown end, until a later one is decided.
   std::set<std::string, std::less<>> unknown_;
   uint64_t last_round_ = 0;
   // By number: the order of what is done with many can be seen from outside.
-  absl::btree_map<uint64_t, std::unique_ptr<Work>> works_;
-  absl::flat_hash_map<uint64_t, Work*> rounds_;
-  // Numbers of works, so that no step has to search them all.
+  absl::btree_map<uint64_t, std::unique_ptr<Batch>> batches_;
+  absl::flat_hash_map<uint64_t, Batch*> rounds_;
+  // Numbers of batches, so that no step has to search them all.
   absl::btree_set<std::pair<uint64_t, uint64_t>> timers_;  // behind their due_ms
   absl::btree_set<std::pair<uint64_t, uint64_t>> locks_;   // kHeld, behind a hash of the decision
   absl::btree_set<uint64_t> awaiting_conclusion_;
   absl::btree_set<uint64_t> lacking_group_;
-  std::vector<uint64_t> paused_works_;  // some may have ended
+  std::vector<uint64_t> paused_batches_;  // some may have ended
   std::vector<ReadPause> pauses_;
   bool looks_at_all_ = false;    // the next tick does
   uint64_t ticked_view_ = 0;     // the version of the last tick's view

@@ -22,106 +22,106 @@ bool Primary::IsFresh(const BaseRecords& base, uint32_t vnode) const {
 
 // The first touch of a key under an unbroken grant reads a quorum; from then on our own record is
 // known to be fresh.
-void Primary::NeedBase(Work& work, const Turn& turn) {
+void Primary::NeedBase(Batch& batch, const Turn& turn) {
   // A share of an aborted transaction would only hold up the next attempt.
-  Operation& first = *work.batch.front();
+  Operation& first = *batch.operations.front();
   const std::string& decision = first.job.commands->decision;
-  if (!decision.empty() && !parts_.decisions.Find(decision).value_or(true)) {
+  if (!decision.empty() && !deps_.decisions.Find(decision).value_or(true)) {
     if (!first.answered) replier_.AnswerNoQuorum(first, Outcome::kUnknown, 0, turn);
-    return End(work);
+    return End(batch);
   }
-  const bool alone = work.replicas.size() == 1;
-  const bool fresh = IsFresh(work.base, work.vnode);
-  work.base.ForgetOthers();
-  work.has_asked = alone;
-  if (AwaitsConclusion(work, turn)) return;
-  const bool asks = !alone && !fresh && !Sabotaged(parts_.settings.rules.quorum_base);
-  asks ? AskOthers(work, State::kBase, turn) : Compute(work, alone, turn);
+  const bool alone = batch.replicas.size() == 1;
+  const bool fresh = IsFresh(batch.base, batch.vnode);
+  batch.base.ForgetOthers();
+  batch.has_asked = alone;
+  if (AwaitsConclusion(batch, turn)) return;
+  const bool asks = !alone && !fresh && !Sabotaged(deps_.settings.rules.quorum_base);
+  asks ? AskOthers(batch, State::kBase, turn) : Compute(batch, alone, turn);
 }
 
-void Primary::DoubtBase(Work& work) {
-  work.base.MarkDoubtful();
-  grants_.Doubt(work.vnode);
+void Primary::DoubtBase(Batch& batch) {
+  batch.base.MarkDoubtful();
+  grants_.Doubt(batch.vnode);
 }
 
 // A majority's records are enough; but where a read has found that replicas differ, all who can be
 // reached are asked first, because the one that differs may be the one that the majority leaves
 // out.
-void Primary::AskOthers(Work& work, State state, const Turn& turn) {
+void Primary::AskOthers(Batch& batch, State state, const Turn& turn) {
   CHECK(state == State::kBase || state == State::kCheck);
-  BeginRound(work, state, turn);
-  const PeerList reachable = turn.view->ReachableOf(work.replicas);
-  const bool confirms = std::any_of(work.batch.begin(), work.batch.end(),
+  BeginRound(batch, state, turn);
+  const PeerList reachable = turn.view->ReachableOf(batch.replicas);
+  const bool confirms = std::any_of(batch.operations.begin(), batch.operations.end(),
                                     [](const auto& operation) { return operation->confirm; });
-  const uint32_t need = confirms && work.asked_again == 0
-                            ? std::max(work.replicas.Majority(), work.replicas.Count(reachable))
-                            : work.replicas.Majority();
-  work.asked_since = grants_.SinceOf(work.vnode);
-  work.base.BeginAsking(work.replicas, need);
-  AskSilent(work, turn);
+  const uint32_t need = confirms && batch.asked_again == 0
+                            ? std::max(batch.replicas.Majority(), batch.replicas.Count(reachable))
+                            : batch.replicas.Majority();
+  batch.asked_since = grants_.SinceOf(batch.vnode);
+  batch.base.BeginAsking(batch.replicas, need);
+  AskSilent(batch, turn);
 }
 
-void Primary::AskSilent(const Work& work, const Turn& turn) {
+void Primary::AskSilent(const Batch& batch, const Turn& turn) {
   Ask ask;
-  ask.id = work.round;
-  if (!work.batch.front()->is_local) ask.primary = parts_.clock.actor();
-  ask.of_epoch = work.replicas.epoch();
-  work.base.FillQuestion(&ask);
-  for (Peer peer : turn.view->ReachableOf(work.replicas)) {
-    if (peer != kSelf && work.replicas.Votes(peer) && !work.base.HasTold(peer))
-      turn.out->sends.push_back({peer, parts_.stripes.LaneOf(index_), ask});
+  ask.id = batch.round;
+  if (!batch.operations.front()->is_local) ask.primary = deps_.clock.actor();
+  ask.of_epoch = batch.replicas.epoch();
+  batch.base.FillQuestion(&ask);
+  for (Peer peer : turn.view->ReachableOf(batch.replicas)) {
+    if (peer != kSelf && batch.replicas.Votes(peer) && !batch.base.HasTold(peer))
+      turn.out->sends.push_back({peer, deps_.stripes.LaneOf(index_), ask});
   }
 }
 
 // Only if the question is still the same: an answer must never be credited to a newer one.
-bool Primary::MayKeepRound(const Work& work, const Turn& turn) const {
-  if (work.round == 0 || Sabotaged(parts_.settings.rules.keep_base_tally) ||
-      !work.base.IsAsking(work.replicas.Majority()))
+bool Primary::MayKeepRound(const Batch& batch, const Turn& turn) const {
+  if (batch.round == 0 || Sabotaged(deps_.settings.rules.keep_base_tally) ||
+      !batch.base.IsAsking(batch.replicas.Majority()))
     return false;
-  const ReplicaSet& replicas = turn.view->ReplicasOf(work.vnode);
-  if (work.batch.front()->is_local) {
-    return work.replicas.epoch() == replicas.epoch() &&
-           work.replicas.IsMajority(turn.view->AliveOf(work.replicas));
+  const ReplicaSet& replicas = turn.view->ReplicasOf(batch.vnode);
+  if (batch.operations.front()->is_local) {
+    return batch.replicas.epoch() == replicas.epoch() &&
+           batch.replicas.IsMajority(turn.view->AliveOf(batch.replicas));
   }
-  const bool is_needed = work.state == State::kCheck || !IsFresh(work.base, work.vnode);
-  return is_needed && work.replicas.IsSameAs(replicas) && grants_.Has(work.vnode, turn) &&
-         grants_.SinceOf(work.vnode) == work.asked_since;
+  const bool is_needed = batch.state == State::kCheck || !IsFresh(batch.base, batch.vnode);
+  return is_needed && batch.replicas.IsSameAs(replicas) && grants_.Has(batch.vnode, turn) &&
+         grants_.SinceOf(batch.vnode) == batch.asked_since;
 }
 
 // With patience: an answer may hold large records, which each question brings once more.
-void Primary::TickQuestion(Work& work, uint64_t over_ms, const Turn& turn) {
-  const uint64_t ask_at_ms = work.round_ms + AskAgainMs(work.asked_again, *turn.view) +
-                             work.base.size() * (work.asked_again + 1) / kAskedKeysPerMs;
-  LookAt(work, ask_at_ms);
+void Primary::TickQuestion(Batch& batch, uint64_t over_ms, const Turn& turn) {
+  const uint64_t ask_at_ms = batch.round_ms + AskAgainMs(batch.asked_again, *turn.view) +
+                             batch.base.size() * (batch.asked_again + 1) / kAskedKeysPerMs;
+  ScheduleTick(batch, ask_at_ms);
   if (over_ms < ask_at_ms) return;
-  ++work.asked_again;
-  if (MayKeepRound(work, turn)) {
-    work.round_ms = turn.now_ms;
-    return AskSilent(work, turn);
+  ++batch.asked_again;
+  if (MayKeepRound(batch, turn)) {
+    batch.round_ms = turn.now_ms;
+    return AskSilent(batch, turn);
   }
-  EndRound(work);
-  if (work.batch.front()->is_local) return StartLocal(work, turn);
-  if (!grants_.Has(work.vnode, turn)) return NeedGrant(work, turn);  // without it no word counts
-  work.state == State::kBase ? NeedBase(work, turn) : AskOthers(work, State::kCheck, turn);
+  EndRound(batch);
+  if (batch.operations.front()->is_local) return StartLocal(batch, turn);
+  if (!grants_.Has(batch.vnode, turn)) return NeedGrant(batch, turn);  // without it no word counts
+  batch.state == State::kBase ? NeedBase(batch, turn) : AskOthers(batch, State::kCheck, turn);
 }
 
 void Primary::OnTell(Peer from, Tell tell, const Turn& turn) {
   SLOW_CHECK(stripe_.mutex().IsHeld());
-  Work* work = WorkOf(tell.id, State::kBase);
-  if (work == nullptr) work = WorkOf(tell.id, State::kCheck);
-  if (work == nullptr) return;
+  Batch* batch = BatchOf(tell.id, State::kBase);
+  if (batch == nullptr) batch = BatchOf(tell.id, State::kCheck);
+  if (batch == nullptr) return;
   for (const Tell::Item& item : tell.items) {
-    if (!item.same && !parts_.clock.HearRecord(item.record, turn.now_ms)) return;
+    if (!item.same && !deps_.clock.HearRecord(item.record, turn.now_ms)) return;
   }
-  if (!work->base.OnTell(from, std::move(tell))) return;
-  EndRound(*work);
-  work->has_asked = true;
-  if (work->batch.front()->is_local) {
-    WriteLocal(*work, turn);
-  } else if (!AwaitsConclusion(*work, turn)) {
-    const bool is_fresh = work->state == State::kBase && grants_.Has(work->vnode, turn);
-    if (is_fresh) work->base.MarkFresh(grants_.SinceOf(work->vnode));
-    Compute(*work, !work->base.AnyDiffers(), turn);
+  if (!batch->base.OnTell(from, std::move(tell))) return;
+  EndRound(*batch);
+  batch->has_asked = true;
+  if (batch->operations.front()->is_local) {
+    WriteLocal(*batch, turn);
+  } else if (!AwaitsConclusion(*batch, turn)) {
+    const bool is_fresh = batch->state == State::kBase && grants_.Has(batch->vnode, turn);
+    if (is_fresh) batch->base.MarkFresh(grants_.SinceOf(batch->vnode));
+    Compute(*batch, !batch->base.AnyDiffers(), turn);
   }
   Drain(turn);
 }
@@ -132,34 +132,34 @@ void Primary::OnTell(Peer from, Tell tell, const Turn& turn) {
 // that may be decided, since it asks a majority before it touches a key. What was told is not
 // remembered here, so whatever comes to a key before the conclusion has to ask again. If this is a
 // conclusion, a larger one takes its place.
-bool Primary::AwaitsConclusion(Work& work, const Turn& turn) {
-  if (Sabotaged(parts_.settings.rules.conclude_groups)) return false;
-  std::vector<UndecidedGroup> groups = work.batch.front()->concludes;
+bool Primary::AwaitsConclusion(Batch& batch, const Turn& turn) {
+  if (Sabotaged(deps_.settings.rules.conclude_groups)) return false;
+  std::vector<UndecidedGroup> groups = batch.operations.front()->concludes;
   const size_t known = groups.size();
-  work.lacks_group = false;
-  for (const BaseRecords::MetGroup& met : work.base.TakeUndecided()) {
+  batch.lacks_group = false;
+  for (const BaseRecords::MetGroup& met : batch.base.TakeUndecided()) {
     if (HasGroup(groups, *met.group)) continue;
     UndecidedGroup whole = fetcher_.WholeOf(met.group, met.kept_by, turn);
-    work.lacks_group = work.lacks_group || whole == nullptr;
+    batch.lacks_group = batch.lacks_group || whole == nullptr;
     if (whole != nullptr) groups.push_back(std::move(whole));
   }
-  if (groups.size() == known && !work.lacks_group) return false;
-  DoubtBase(work);
-  EndRound(work);
-  if (work.lacks_group) {
+  if (groups.size() == known && !batch.lacks_group) return false;
+  DoubtBase(batch);
+  EndRound(batch);
+  if (batch.lacks_group) {
     // It is as if the answers had been lost.
-    work.state = State::kBase;
-    lacking_group_.insert(work.number);
-    work.round_ms = turn.now_ms;
-    LookAt(work, turn.now_ms);
+    batch.state = State::kBase;
+    lacking_group_.insert(batch.number);
+    batch.round_ms = turn.now_ms;
+    ScheduleTick(batch, turn.now_ms);
     return true;
   }
-  work.state = State::kAwaitsConclusion;
-  awaiting_conclusion_.insert(work.number);
-  work.awaited_decisions.clear();
-  for (const UndecidedGroup& group : groups) work.awaited_decisions.push_back(group->decision);
+  batch.state = State::kAwaitsConclusion;
+  awaiting_conclusion_.insert(batch.number);
+  batch.awaited_decisions.clear();
+  for (const UndecidedGroup& group : groups) batch.awaited_decisions.push_back(group->decision);
   turn.out->conclusions.push_back({std::move(groups)});
-  if (known > 0) End(work);
+  if (known > 0) End(batch);
   return true;
 }
 
@@ -178,21 +178,22 @@ void Primary::OnGroupTell(GroupTell tell, const Turn& turn) {
   if (UndecidedGroup group = fetcher_.OnTell(std::move(tell), turn))
     turn.out->conclusions.push_back({{std::move(group)}});
   for (const uint64_t number : std::exchange(lacking_group_, {})) {
-    const auto work = works_.find(number);
-    if (work != works_.end() && work->second->state == State::kBase && work->second->lacks_group)
-      NeedGrant(*work->second, turn);
+    const auto batch = batches_.find(number);
+    if (batch != batches_.end() && batch->second->state == State::kBase &&
+        batch->second->lacks_group)
+      NeedGrant(*batch->second, turn);
   }
   Drain(turn);
 }
 
-// Each work that has met a group has asked for its conclusion. One will do: the time of the others
+// Each batch that has met a group has asked for its conclusion. One will do: the time of the others
 // is over. Whoever still meets the group asks again.
-void Primary::OnConcluded(const Work& work) {
-  CHECK(work.write->decided());
+void Primary::OnConcluded(const Batch& batch) {
+  CHECK(batch.write->decided());
   const auto is_concluded = [&](const UndecidedGroup& group) {
-    return IsConcluded(*group, work.write->message().concluded);
+    return IsConcluded(*group, batch.write->message().concluded);
   };
-  for (CachedRecord* entry : work.base.entries()) {
+  for (CachedRecord* entry : batch.base.entries()) {
     queues_.ForWaiting(entry, [&](Operation& other) {
       if (!other.concludes.empty() && std::ranges::all_of(other.concludes, is_concluded))
         other.deadline_ms = 0;
@@ -200,7 +201,7 @@ void Primary::OnConcluded(const Work& work) {
   }
 }
 
-// A work that waits has keys that only Conclude takes from it.
+// A batch that waits has keys that only Conclude takes from it.
 bool Primary::IsConcluding(const std::vector<UndecidedGroup>& groups) const {
   SLOW_CHECK(stripe_.mutex().IsHeld());
   const auto has_them = [&](const std::weak_ptr<const Operation>& each) {
@@ -211,7 +212,7 @@ bool Primary::IsConcluding(const std::vector<UndecidedGroup>& groups) const {
 }
 
 // What waits for a conclusion goes back to the front of its queues, and the conclusion before it.
-// So does what has yet to meet a large group: each such work would queue another conclusion.
+// So does what has yet to meet a large group: each such batch would queue another conclusion.
 void Primary::Conclude(const OperationPtr& operation, const Turn& turn) {
   SLOW_CHECK(stripe_.mutex().IsHeld());
   CHECK(!operation->concludes.empty());
@@ -220,11 +221,11 @@ void Primary::Conclude(const OperationPtr& operation, const Turn& turn) {
   conclusions_.push_back(operation);
   const bool is_large = std::ranges::any_of(operation->concludes,
                                             [](const auto& group) { return IsLargeGroup(*group); });
-  for (Work* work : HoldersOf(operation->entries)) {
-    const Operation& first = *work->batch.front();
-    const bool seeks_base = (work->state == State::kGrant || work->state == State::kBase) &&
+  for (Batch* batch : HoldersOf(operation->entries)) {
+    const Operation& first = *batch->operations.front();
+    const bool seeks_base = (batch->state == State::kGrant || batch->state == State::kBase) &&
                             first.is_guarded && first.concludes.empty();
-    if (work->state == State::kAwaitsConclusion || (is_large && seeks_base)) Requeue(*work);
+    if (batch->state == State::kAwaitsConclusion || (is_large && seeks_base)) Requeue(*batch);
   }
   queues_.AddFirst(operation);
   Drain(turn);

@@ -30,16 +30,16 @@ void Primary::FetchForWrite(uint32_t vnode) {
 
 bool Primary::IsFree(const CachedRecord& entry, uint32_t own_pins) const {
   return entry.pins == own_pins && stripe_.UndecidedOf(entry).empty() &&
-         !unknown_.contains(entry.key()) && !parts_.cluster.IsDisplaced(entry.key());
+         !unknown_.contains(entry.key()) && !deps_.cluster.IsDisplaced(entry.key());
 }
 
 // Whether a guarded write can be computed from the own records, and sent now.
 bool Primary::IsReady(const Consistency& consistency, const BaseRecords& base, uint32_t vnode,
                       const Turn& turn) {
   const ClusterView& view = *turn.view;
-  const bool is_steady = !view.paused() && view.version() == parts_.cluster.view_version() &&
-                         !parts_.cluster.is_replaced() && !IsHeld(base.entries());
-  if (!is_steady || parts_.disk.failed() || parts_.disk.full()) return false;
+  const bool is_steady = !view.paused() && view.version() == deps_.cluster.view_version() &&
+                         !deps_.cluster.is_replaced() && !IsHeld(base.entries());
+  if (!is_steady || deps_.disk.failed() || deps_.disk.full()) return false;
 
   const ReplicaSet& replicas = view.ReplicasOf(vnode);
   const bool has_quorum = replicas.Has(kSelf) && replicas.Majority() > 1 &&
@@ -60,24 +60,24 @@ bool Primary::MayWriteAtOnce(const Request& request, const Origin& origin, const
   // This node retries its own command only when that has ended.
   return origin.sender == kSelf ||
          (!replier_.MayFollowRetry(origin.attempt) &&
-          base.MayRun(0, origin.attempt.since, origin.attempt, parts_.clock.actor()));
+          base.MayRun(0, origin.attempt.since, origin.attempt, deps_.clock.actor()));
 }
 
 // Nothing if it needs more than its key. A majority has to confirm that a key has expired of which
 // subscribers are told.
 std::optional<Change> Primary::RunAtOnce(const Request& request, const Record& record,
                                          uint32_t vnode, PendingReply* command, const Turn& turn) {
-  Call call = parts_.calls.Make(request.db, &command->lookups, turn);
-  call.events = parts_.events.ListenTo(&command->events);
+  Call call = deps_.calls.Make(request.db, &command->lookups, turn);
+  call.events = deps_.events.ListenTo(&command->events);
   call.may_block = true;  // it comes by itself
-  RunChoices choices{command->request ^ parts_.clock.actor()};
+  RunChoices choices{command->request ^ deps_.clock.actor()};
   std::optional<NodePages> pages;
   if (request.row->run != nullptr) {
     const ReplicaSet& replicas = turn.view->ReplicasOf(vnode);
     call.is_replica_away = turn.view->AliveOf(replicas).size() < replicas.size();
-    call.pages = &pages.emplace(parts_.calls.pages(), turn.topology(), turn.now_ms, choices,
+    call.pages = &pages.emplace(deps_.calls.pages(), turn.topology(), turn.now_ms, choices,
                                 [](const std::string&, uint32_t) { return NodePages::Lookup(); });
-    pages->set_fuel_max(parts_.settings.loop_fuel_max / 4);
+    pages->set_fuel_max(deps_.settings.loop_fuel_max / 4);
   }
   Draft draft(record, turn.time_ms);
   ReplyWriter reply(&command->reply, request.protocol, request.reply_bytes_max);
@@ -112,13 +112,13 @@ bool Primary::TryWrite(const Request& request, const Origin& origin, CachedRecor
 
   Guarded& message = write_deps_.senders[turn.loop].scratch();
   Guarded::Item& item = message.items.front();
-  if (!NameItem(parts_, base, 0, grants_.UntilOf(vnode), turn.now_ms, &item)) return false;
+  if (!NameItem(deps_, base, 0, grants_.UntilOf(vnode), turn.now_ms, &item)) return false;
   OfKeys<Change> patches;
   if (change->what == Change::What::kDelta) patches.push_back(*change);
   item.change = *std::move(change);
   CHECK(item.change.Complete(Newest(entry.record)));
   message.history.clear();
-  HistoryEntry{{LinkOf(item, base, 0, parts_.settings.rules)},
+  HistoryEntry{{LinkOf(item, base, 0, deps_.settings.rules)},
                {{origin.attempt.request, Outcome::kDone, command.reply}}}
       .AppendTo(&message.history);
 
@@ -129,22 +129,23 @@ bool Primary::TryWrite(const Request& request, const Origin& origin, CachedRecor
   write.sent_us = turn.steady_us;
   write.Send(message, patches, replicas, write.slot, turn);
   stage_times_.queue.AddSpan(turn.steady_us, turn.steady_us);
-  LookAt(write, MayHoldUpLocal(turn) ? turn.now_ms : request.deadline_ms);
+  ScheduleTick(write, MayHoldUpLocal(turn) ? turn.now_ms : request.deadline_ms);
   return true;
 }
 
 void Primary::EvaluateCommand(PendingWrite& write, const Turn& turn) {
-  CHECK(write.work == nullptr);
+  CHECK(write.batch == nullptr);
   switch (write.Evaluate(turn)) {
-    case GuardedWrite::Outcome::kKept:
+    case GuardedWrite::Outcome::kPrepared:
       TimeReplicated(write.sent_us, turn);
       replier_.AnswerIfReady(write.command, write.tally(), write.sequence(), turn);
-      if (!write.command.answered) LookAt(write, turn.now_ms);
+      if (!write.command.answered) ScheduleTick(write, turn.now_ms);
       return AwaitVerdict(write, turn);
     case GuardedWrite::Outcome::kOpen:
-      if (write.tally().OwnWouldDo()) LookAt(write, turn.now_ms);  // it waits for a lease to end
+      if (write.tally().OwnWouldDo())
+        ScheduleTick(write, turn.now_ms);  // it waits for a lease to end
       return;
-    case GuardedWrite::Outcome::kNobodyTook:
+    case GuardedWrite::Outcome::kRejected:
       replier_.Return(write.command, {}, Abandon(write, /*taken=*/false), turn);
       break;
     case GuardedWrite::Outcome::kUnknown:
@@ -154,15 +155,15 @@ void Primary::EvaluateCommand(PendingWrite& write, const Turn& turn) {
       TimeReplicated(write.sent_us, turn);
       replier_.AnswerIfReady(write.command, write.tally(), write.sequence(), turn);
       if (!write.command.answered && !write.tally().AllAnswered())
-        return LookAt(write, turn.now_ms);
+        return ScheduleTick(write, turn.now_ms);
       break;
   }
   EndCommand(write, turn);
 }
 
 void Primary::TickCommand(PendingWrite& write, const Turn& turn) {
-  CHECK(write.work == nullptr);
-  if (!write.is_sent()) return LookAt(write, turn.now_ms);
+  CHECK(write.batch == nullptr);
+  if (!write.is_sent()) return ScheduleTick(write, turn.now_ms);
   const uint32_t slot = write.slot;
   EvaluateCommand(write, turn);
   if (writes_.At(slot) == nullptr) return;
@@ -170,11 +171,12 @@ void Primary::TickCommand(PendingWrite& write, const Turn& turn) {
   const bool holds_up = MayHoldUpLocal(turn);
   // Without a majority, a prepared share likewise makes way for unguarded writes.
   const ReplicaSet& replicas = write.replicas();
-  const bool gives_up = (holds_up && !replicas.IsMajority(turn.view->AliveOf(replicas))) ||
-                        (write.kept() && !replicas.IsMajority(turn.view->ReachableOf(replicas)));
+  const bool gives_up =
+      (holds_up && !replicas.IsMajority(turn.view->AliveOf(replicas))) ||
+      (write.prepared() && !replicas.IsMajority(turn.view->ReachableOf(replicas)));
   if (!gives_up && !replier_.IsLate(write.command, turn))
-    return LookAt(write, holds_up ? turn.now_ms : write.command.deadline_ms);
-  if (write.kept() && !gives_up) {
+    return ScheduleTick(write, holds_up ? turn.now_ms : write.command.deadline_ms);
+  if (write.prepared() && !gives_up) {
     if (!write.command.answered)
       replier_.AnswerNoQuorum(write.command, Outcome::kUnknown, write.tally().total(), turn);
     return;
@@ -184,7 +186,7 @@ void Primary::TickCommand(PendingWrite& write, const Turn& turn) {
 }
 
 void Primary::EndCommand(PendingWrite& write, const Turn& turn) {
-  CHECK(write.work == nullptr);
+  CHECK(write.batch == nullptr);
   if (!write.command.answered)
     replier_.AnswerNoQuorum(write.command, Outcome::kUnknown, write.tally().total(), turn);
   for (CachedRecord* entry : write.entries()) queues_.Unclaim(entry);

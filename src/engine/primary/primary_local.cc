@@ -11,58 +11,59 @@
 #include <algorithm>
 #include <string>
 
+#include "primary/operation_batch.h"
 #include "primary/primary.h"
-#include "primary/primary_work.h"
 
 namespace kindred {
 
-void Primary::StartLocal(Work& work, const Turn& turn) {
-  const ReplicaSet* const site = turn.view->LocalReplicasOf(work.vnode);
-  if (site == nullptr || !site->Counts(kSelf)) return PassOn(work, turn);
-  work.replicas = *site;
-  work.batch.front()->need = site->Majority();
+void Primary::StartLocal(Batch& batch, const Turn& turn) {
+  const ReplicaSet* const site = turn.view->LocalReplicasOf(batch.vnode);
+  if (site == nullptr || !site->Counts(kSelf)) return PassOn(batch, turn);
+  batch.replicas = *site;
+  batch.operations.front()->need = site->Majority();
   if (!site->IsMajority(turn.view->ReachableOf(*site)))
-    return EndWithoutQuorum(work, Outcome::kRefused, turn);
-  work.base.ForgetOthers();
-  if (site->size() == 1 || Sabotaged(parts_.settings.rules.local_base))
-    return WriteLocal(work, turn);
-  AskOthers(work, State::kBase, turn);
+    return EndWithoutQuorum(batch, Outcome::kRefused, turn);
+  batch.base.ForgetOthers();
+  if (site->size() == 1 || Sabotaged(deps_.settings.rules.local_base))
+    return WriteLocal(batch, turn);
+  AskOthers(batch, State::kBase, turn);
 }
 
-void Primary::WriteLocal(Work& work, const Turn& turn) {
-  if (turn.view->paused() || work.replicas.epoch() != turn.view->dealt_epoch())
-    return AwaitReplicas(work, turn);
-  if (AwaitsFlush(work, turn) || RefuseDisplaced(work, turn)) return;
-  Operation& operation = *work.batch.front();
-  const Record& base = work.base[0];
+void Primary::WriteLocal(Batch& batch, const Turn& turn) {
+  if (turn.view->paused() || batch.replicas.epoch() != turn.view->dealt_epoch())
+    return AwaitReplicas(batch, turn);
+  if (AwaitsFlush(batch, turn) || RefuseDisplaced(batch, turn)) return;
+  Operation& operation = *batch.operations.front();
+  const Record& base = batch.base[0];
   const Context& seen = operation.job.consistency.context.has_value()
                             ? *operation.job.consistency.context
                             : base.context;
-  if (!HearsContext(work, base, seen, turn)) return;
-  if (UnguardedWrite::LeavesUndecided(parts_, base, seen)) return PassToAllSites(work, turn);
-  BeginUnguarded(work, turn)
-      .SendLocal(work.replicas, base, work.base.AnyDiffers(), unknown_.contains(work.key()), turn);
-  EvaluateUnguarded(work, turn);
+  if (!HearsContext(batch, base, seen, turn)) return;
+  if (UnguardedWrite::LeavesUndecided(deps_, base, seen)) return PassToAllSites(batch, turn);
+  BeginUnguarded(batch, turn)
+      .SendLocal(batch.replicas, base, batch.base.AnyDiffers(), unknown_.contains(batch.key()),
+                 turn);
+  EvaluateUnguarded(batch, turn);
 }
 
 // To ask for a grant here would take it from the vnode's primary.
-void Primary::PassToAllSites(Work& work, const Turn& turn) {
-  replier_.Return(*work.batch.front(), {FailureReason::kNeedsAllSites}, 0, turn);
-  End(work);
+void Primary::PassToAllSites(Batch& batch, const Turn& turn) {
+  replier_.Return(*batch.operations.front(), {FailureReason::kNeedsAllSites}, 0, turn);
+  End(batch);
 }
 
-// Also one on another key, which waits behind a transaction that waits for this work.
-bool Primary::MayHoldUpLocal(const Work& work, const Turn& turn) const {
-  return MayHoldUpLocal(turn) && !work.batch.front()->is_local;
+// Also one on another key, which waits behind a transaction that waits for this batch.
+bool Primary::MayHoldUpLocal(const Batch& batch, const Turn& turn) const {
+  return MayHoldUpLocal(turn) && !batch.operations.front()->is_local;
 }
 
 bool Primary::MayHoldUpLocal(const Turn& turn) const {
-  return turn.now_ms < local_until_ms_ && !Sabotaged(parts_.settings.rules.yield_to_local);
+  return turn.now_ms < local_until_ms_ && !Sabotaged(deps_.settings.rules.yield_to_local);
 }
 
-bool Primary::HoldsUpLocal(const Work& work, const Turn& turn) const {
-  if (!MayHoldUpLocal(work, turn)) return false;
-  return std::ranges::any_of(work.base.entries(), [this](CachedRecord* entry) {
+bool Primary::HoldsUpLocal(const Batch& batch, const Turn& turn) const {
+  if (!MayHoldUpLocal(batch, turn)) return false;
+  return std::ranges::any_of(batch.base.entries(), [this](CachedRecord* entry) {
     return queues_.AnyWaits(entry, [](const Operation& other) { return other.is_local; });
   });
 }

@@ -23,9 +23,9 @@ constexpr uint64_t kAnyReader = UINT64_MAX;
 // Of one stripe, as each write searches them. Further readers take locks.
 constexpr size_t kPausedKeysMax = 512;
 
-uint64_t EndOfPause(const PrimaryParts& parts, const Turn& turn) {
+uint64_t EndOfPause(const PrimaryDeps& deps, const Turn& turn) {
   return turn.now_ms +
-         std::min(kReadPauseMs + parts.timeout_extension.MoreMs(turn.now_ms), kReadPauseMsMax);
+         std::min(kReadPauseMs + deps.timeout_extension.MoreMs(turn.now_ms), kReadPauseMsMax);
 }
 
 bool HasAnyOf(const Share& share, std::span<CachedRecord* const> entries) {
@@ -34,9 +34,9 @@ bool HasAnyOf(const Share& share, std::span<CachedRecord* const> entries) {
   });
 }
 
-bool BatchMayWrite(const Operations& batch) {
+bool BatchMayWrite(const Operations& operations) {
   return std::ranges::any_of(
-      batch, [](const OperationPtr& each) { return each->job.commands->MayWrite(); });
+      operations, [](const OperationPtr& each) { return each->job.commands->MayWrite(); });
 }
 
 }  // namespace
@@ -48,7 +48,7 @@ Primary::Paused Primary::Pause(ReadPause pause, const Turn& turn) {
   const Paused paused = keys > kPausedKeysMax ? Paused::kRefused : StateOf(pause);
   if (paused == Paused::kRefused) return paused;
   if (paused == Paused::kNow) pause.request = 0;
-  pause.until_ms = EndOfPause(parts_, turn);
+  pause.until_ms = EndOfPause(deps_, turn);
   pauses_.push_back(std::move(pause));
   return paused;
 }
@@ -64,7 +64,7 @@ void Primary::Resume(uint64_t ticket, const Turn& turn) {
 
 // A reader does not wait for a transaction, whose other shares may be queued behind paused writes.
 Primary::Paused Primary::StateOf(const ReadPause& pause) {
-  const Rules& rules = parts_.settings.rules;
+  const Rules& rules = deps_.settings.rules;
   bool waits = false, meets_transaction = false;
   for (const Share::Key& key : pause.share->keys) {
     CachedRecord* const entry = stripe_.Borrow(key.key);
@@ -72,11 +72,11 @@ Primary::Paused Primary::StateOf(const ReadPause& pause) {
     for (const UndecidedGroup& group : stripe_.UndecidedOf(*entry))
       meets_transaction = meets_transaction || !group->decision.empty();
     waits = waits || entry->is_claimed;
-    for (const Work* work : HoldersOf({{entry}})) {
-      const bool is_first = work->state != State::kPaused ||
-                            work->batch.front()->last_reader < pause.ticket ||
+    for (const Batch* batch : HoldersOf({{entry}})) {
+      const bool is_first = batch->state != State::kPaused ||
+                            batch->operations.front()->last_reader < pause.ticket ||
                             Sabotaged(rules.readers_in_order);
-      waits = waits || (is_first && BatchMayWrite(work->batch));
+      waits = waits || (is_first && BatchMayWrite(batch->operations));
     }
   }
   if (meets_transaction && !Sabotaged(rules.readers_give_way)) return Paused::kRefused;
@@ -90,44 +90,43 @@ bool Primary::IsPaused(std::span<CachedRecord* const> entries, uint64_t last_rea
 }
 
 bool Primary::IsOver(uint64_t pause_until_ms, const Turn& turn) const {
-  return pause_until_ms <= (Sabotaged(parts_.settings.rules.pauses_end) ? 0 : turn.now_ms);
+  return pause_until_ms <= (Sabotaged(deps_.settings.rules.pauses_end) ? 0 : turn.now_ms);
 }
 
-bool Primary::AwaitsReaders(Work& work, const Turn& turn) {
-  Operation& first = *work.batch.front();
+bool Primary::AwaitsReaders(Batch& batch, const Turn& turn) {
+  Operation& first = *batch.operations.front();
   if (pauses_.empty() || !first.concludes.empty() || !first.job.commands->decision.empty() ||
-      first.job.commands->ReadRecords() || !BatchMayWrite(work.batch))
+      first.job.commands->ReadRecords() || !BatchMayWrite(batch.operations))
     return false;
-  if (first.last_reader == 0 && IsPaused(work.base.entries())) {
+  if (first.last_reader == 0 && IsPaused(batch.base.entries())) {
     first.last_reader = kAnyReader;
-    first.paused_until_ms = EndOfPause(parts_, turn);
+    first.paused_until_ms = EndOfPause(deps_, turn);
   }
-  if (IsOver(first.paused_until_ms, turn) || !IsPaused(work.base.entries(), first.last_reader))
+  if (IsOver(first.paused_until_ms, turn) || !IsPaused(batch.base.entries(), first.last_reader))
     return false;
-  work.state = State::kPaused;
-  paused_works_.push_back(work.number);
+  batch.state = State::kPaused;
+  paused_batches_.push_back(batch.number);
   return true;
 }
 
 // Without a lease, a reader has to queue behind the writes that it has paused.
 void Primary::MakeWayFor(const Operation& operation) {
   const Commands& commands = *operation.job.commands;
-  if (paused_works_.empty() || !commands.decision.empty() || !commands.ReadRecords()) return;
-  for (Work* work : HoldersOf(operation.entries)) work->batch.front()->paused_until_ms = 0;
+  if (paused_batches_.empty() || !commands.decision.empty() || !commands.ReadRecords()) return;
+  for (Batch* batch : HoldersOf(operation.entries)) batch->operations.front()->paused_until_ms = 0;
 }
 
 // The writes return to the front of their queues, so that those behind them join their batch.
 void Primary::EndPauses(const Turn& turn) {
-  std::erase_if(paused_works_, [this](uint64_t number) { return !works_.contains(number); });
-  for (const uint64_t number : paused_works_) {
-    const Work& work = *works_.at(number);
-    uint64_t& last_reader = work.batch.front()->last_reader;
-    if (last_reader != kAnyReader || Sabotaged(parts_.settings.rules.writes_between_reads))
-      continue;
+  std::erase_if(paused_batches_, [this](uint64_t number) { return !batches_.contains(number); });
+  for (const uint64_t number : paused_batches_) {
+    const Batch& batch = *batches_.at(number);
+    uint64_t& last_reader = batch.operations.front()->last_reader;
+    if (last_reader != kAnyReader || Sabotaged(deps_.settings.rules.writes_between_reads)) continue;
     uint64_t latest = 0;
     bool has_one_ended = false;
     for (const ReadPause& each : pauses_) {
-      if (!HasAnyOf(*each.share, work.base.entries())) continue;
+      if (!HasAnyOf(*each.share, batch.base.entries())) continue;
       latest = std::max(latest, each.ticket);
       has_one_ended = has_one_ended || IsOver(each.until_ms, turn);
     }
@@ -139,15 +138,16 @@ void Primary::EndPauses(const Turn& turn) {
       turn.out->handovers.push_back({each.loop, each.request, Outcome::kRefused, 0, {}});
     return true;
   });
-  std::erase_if(paused_works_, [&](uint64_t number) {
-    Work& work = *works_.at(number);
-    const Operation& first = *work.batch.front();
-    if (!IsOver(first.paused_until_ms, turn) && IsPaused(work.base.entries(), first.last_reader))
+  std::erase_if(paused_batches_, [&](uint64_t number) {
+    Batch& batch = *batches_.at(number);
+    const Operation& first = *batch.operations.front();
+    if (!IsOver(first.paused_until_ms, turn) && IsPaused(batch.base.entries(), first.last_reader))
       return false;
-    std::for_each(work.batch.rbegin(), work.batch.rend(), [this](const OperationPtr& each) {
-      if (!each->answered) queues_.AddFirst(each);
-    });
-    End(work);
+    std::for_each(batch.operations.rbegin(), batch.operations.rend(),
+                  [this](const OperationPtr& each) {
+                    if (!each->answered) queues_.AddFirst(each);
+                  });
+    End(batch);
     return true;
   });
 }

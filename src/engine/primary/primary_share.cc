@@ -6,8 +6,8 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "primary/named_changes.h"
+#include "primary/operation_batch.h"
 #include "primary/primary.h"
-#include "primary/primary_work.h"
 #include "primary/round.h"
 #include "request/decision_key.h"
 #include "request/part.h"
@@ -48,14 +48,15 @@ bool HasLiveMajority(uint32_t vnode, const ClusterView& view) {
   return replicas.IsMajority(view.AliveOf(replicas));
 }
 
-bool IsLockOf(const PrimaryWork& work, const std::string& decision) {
-  return work.state == WorkState::kHeld && work.batch.front()->job.commands->decision == decision;
+bool IsLockOf(const OperationBatch& batch, const std::string& decision) {
+  return batch.state == BatchState::kHeld &&
+         batch.operations.front()->job.commands->decision == decision;
 }
 
 }  // namespace
 
-bool Primary::TryPrepare(const Job& part, const Share& share, uint64_t request,
-                         const CachedRecords& entries, uint32_t vnode, const Turn& turn) {
+bool Primary::TryPrepareShare(const Job& part, const Share& share, uint64_t request,
+                              const CachedRecords& entries, uint32_t vnode, const Turn& turn) {
   SLOW_CHECK(stripe_.mutex().IsHeld());
   CHECK(!part.commands->decision.empty());
   CHECK(entries.size() == share.keys.size());
@@ -81,10 +82,10 @@ bool Primary::TryPrepare(const Job& part, const Share& share, uint64_t request,
   NamedChanges named;
   const auto may_mark = [](size_t) { return true; };
   if (!changes.has_value() ||
-      !NameChanges(parts_, base, *std::move(changes), may_mark, /*alone=*/false,
+      !NameChanges(deps_, base, *std::move(changes), may_mark, /*alone=*/false,
                    grants_.UntilOf(vnode), turn.now_ms, &named))
     return false;
-  if (KeyEvents* events = parts_.events.ListenTo(&vote.events)) NoteChangedKeys(share, events);
+  if (KeyEvents* events = deps_.events.ListenTo(&vote.events)) NoteChangedKeys(share, events);
 
   SLOW_CHECK(IsFresh(base, vnode));  // rule 2
   for (CachedRecord* entry : named.entries) queues_.Claim(entry);
@@ -96,7 +97,7 @@ bool Primary::TryPrepare(const Job& part, const Share& share, uint64_t request,
   named.message.decision = part.commands->decision;
   write.Send(named.message, named.patches, replicas, write.slot, turn);
   stage_times_.queue.AddSpan(turn.steady_us, turn.steady_us);
-  LookAt(write, MayHoldUpLocal(turn) ? turn.now_ms : part.deadline_ms);
+  ScheduleTick(write, MayHoldUpLocal(turn) ? turn.now_ms : part.deadline_ms);
   return true;
 }
 
@@ -105,7 +106,7 @@ void Primary::QueueShare(const OperationPtr& share, const Turn& turn) {
   const Commands& commands = *share->job.commands;
   const CachedRecords others = Unlock(*share);
   const bool had_locks = others.size() < share->entries.size();
-  if (!Sabotaged(parts_.settings.rules.give_way) && GivesWay(commands, others, *turn.view)) {
+  if (!Sabotaged(deps_.settings.rules.give_way) && MustAbortNoWait(commands, others, *turn.view)) {
     if (!commands.MayWrite() || !commands.watches.empty()) return replier_.AnswerNil(*share, turn);
     const uint64_t until_ms = std::min(share->deadline_ms, turn.DeadlineMs(kBlindWaitMs));
     share->full_deadline_ms = std::exchange(share->deadline_ms, until_ms);
@@ -119,10 +120,10 @@ void Primary::QueueShare(const OperationPtr& share, const Turn& turn) {
 CachedRecords Primary::Unlock(const Operation& share) {
   const Commands& commands = *share.job.commands;
   CachedRecords others = share.entries;
-  for (Work* work : HoldersOf(share.entries)) {
-    if (!IsLockOf(*work, commands.decision)) continue;
+  for (Batch* batch : HoldersOf(share.entries)) {
+    if (!IsLockOf(*batch, commands.decision)) continue;
     CachedRecords still_locked;
-    for (CachedRecord* entry : work->base.entries()) {
+    for (CachedRecord* entry : batch->base.entries()) {
       if (const auto wanted = std::ranges::find(others, entry); wanted != others.end()) {
         others.erase(wanted);
         queues_.Release({&entry, 1});
@@ -130,19 +131,19 @@ CachedRecords Primary::Unlock(const Operation& share) {
         still_locked.push_back(entry);
       }
     }
-    work->base.Reset(std::move(still_locked));
-    if (work->base.entries().empty()) End(*work);
+    batch->base.Reset(std::move(still_locked));
+    if (batch->base.entries().empty()) End(*batch);
   }
   return others;
 }
 
 // Whether it would wait for a transaction that it must not wait for (state/decisions.h).
-bool Primary::GivesWay(const Commands& share, const CachedRecords& entries,
-                       const ClusterView& view) {
+bool Primary::MustAbortNoWait(const Commands& share, const CachedRecords& entries,
+                              const ClusterView& view) {
   const auto is_free = [this](CachedRecord* entry) { return queues_.IsFree(entry); };
   if (std::ranges::all_of(entries, is_free)) return false;
   const auto is_rival = [&](const std::string& other) {
-    if (other.empty() || other == share.decision || parts_.decisions.Find(other).has_value())
+    if (other.empty() || other == share.decision || deps_.decisions.Find(other).has_value())
       return false;
     // It cannot be decided, so a restart would only meet it again. OnInDoubt ends the wait.
     if (!HasLiveMajority(view.VnodeOfRecordKey(other), view)) return false;
@@ -153,11 +154,12 @@ bool Primary::GivesWay(const Commands& share, const CachedRecords& entries,
   };
   bool meets = std::ranges::any_of(
       entries, [&](CachedRecord* entry) { return queues_.AnyWaits(entry, is_of_rival); });
-  for (const Work* work : HoldersOf(entries)) meets = meets || is_of_rival(*work->batch.front());
+  for (const Batch* batch : HoldersOf(entries))
+    meets = meets || is_of_rival(*batch->operations.front());
   if (meets || std::ranges::none_of(entries, [](const auto* entry) { return entry->is_claimed; }))
     return meets;
   writes_.ForVnode(share.vnode, [&](const PendingWrite& write) {
-    if (meets || write.work != nullptr || !write.is_kept_aside()) return;
+    if (meets || write.batch != nullptr || !write.is_kept_aside()) return;
     meets = std::ranges::find_first_of(entries, write.entries()) != entries.end() &&
             is_rival(write.message().decision);
   });
@@ -177,51 +179,51 @@ bool Primary::OnPartTally(const SentFrame& frame, size_t index, const Turn& turn
 
 // The keys are its own until then.
 void Primary::AwaitVerdict(PendingWrite& share, const Turn& turn) {
-  CHECK(share.kept());
+  CHECK(share.prepared());
   CHECK(!share.decided());
   const std::string& decision = share.message().decision;
   if (share.doubt_ms == 0) {
     writes_.Tag(share, Hash64(decision));
-    const bool is_known = parts_.decisions.Find(decision).has_value();
-    share.doubt_ms = is_known ? turn.now_ms : turn.DeadlineMs(parts_.settings.doubt_ms);
+    const bool is_known = deps_.decisions.Find(decision).has_value();
+    share.doubt_ms = is_known ? turn.now_ms : turn.DeadlineMs(deps_.settings.doubt_ms);
   } else if (turn.now_ms >= share.doubt_ms) {
-    share.doubt_ms = turn.DeadlineMs(parts_.settings.doubt_ms);
+    share.doubt_ms = turn.DeadlineMs(deps_.settings.doubt_ms);
     turn.out->doubts.push_back({decision});
   }
-  LookAt(share, share.doubt_ms);
+  ScheduleTick(share, share.doubt_ms);
 }
 
 void Primary::ListPrepared(std::set<std::string>* decisions) {
   SLOW_CHECK(stripe_.mutex().IsHeld());
   writes_.ForEach([decisions](const PendingWrite& share) {
-    if (share.kept()) decisions->insert(share.message().decision);
+    if (share.prepared()) decisions->insert(share.message().decision);
   });
 }
 
 bool Primary::OnVerdict(const Verdict& verdict, size_t* keys_left, const Turn& turn) {
   SLOW_CHECK(stripe_.mutex().IsHeld());
   if (idle()) return true;
-  std::vector<Work*> locks;
+  std::vector<Batch*> locks;
   const uint64_t tag = Hash64(verdict.decision);
   for (auto each = locks_.lower_bound({tag, 0}); each != locks_.end() && each->first == tag;
        ++each) {
-    Work& work = *works_.at(each->second);
-    if (IsLockOf(work, verdict.decision)) locks.push_back(&work);
+    Batch& batch = *batches_.at(each->second);
+    if (IsLockOf(batch, verdict.decision)) locks.push_back(&batch);
   }
-  for (Work* work : locks) End(*work);
+  for (Batch* batch : locks) End(*batch);
   bool is_whole = true;
   writes_.ForTagged(tag, [&](PendingWrite& share) {
-    if (!share.kept() || share.message().decision != verdict.decision) return;
+    if (!share.prepared() || share.message().decision != verdict.decision) return;
     is_whole = *keys_left > 0;
     if (!is_whole) return;
     *keys_left -= std::min(*keys_left, share.entries().size());
     share.Conclude(verdict.done, turn);
-    if (share.work == nullptr) return EndCommand(share, turn);
-    if (!verdict.done && share.work->base.AnyDiffers()) DoubtBase(*share.work);
+    if (share.batch == nullptr) return EndCommand(share, turn);
+    if (!verdict.done && share.batch->base.AnyDiffers()) DoubtBase(*share.batch);
     if (verdict.done && !unknown_.empty()) {
       for (const CachedRecord* entry : share.entries()) unknown_.erase(std::string(entry->key()));
     }
-    EndWithoutQuorum(*share.work, Outcome::kUnknown, turn);
+    EndWithoutQuorum(*share.batch, Outcome::kUnknown, turn);
   });
   return is_whole;
 }
@@ -236,22 +238,22 @@ void Primary::OnInDoubt(const std::string& decision, const Turn& turn) {
     }
   };
   writes_.ForTagged(Hash64(decision), [&](PendingWrite& share) {
-    if (!share.kept() || share.message().decision != decision ||
+    if (!share.prepared() || share.message().decision != decision ||
         !HasLiveMajority(share.vnode(), *turn.view))
       return;
     const auto is_command = [](const OperationPtr& each) { return each->concludes.empty(); };
     for (CachedRecord* entry : share.entries()) refuse(queues_.TakeWaiting(entry, is_command));
   });
-  std::vector<Work*> waiting;
+  std::vector<Batch*> waiting;
   for (const uint64_t number : awaiting_conclusion_) {
-    const auto& work = works_.at(number);
-    if (HasLiveMajority(work->vnode, *turn.view) &&
-        std::ranges::count(work->awaited_decisions, decision) > 0)
-      waiting.push_back(work.get());
+    const auto& batch = batches_.at(number);
+    if (HasLiveMajority(batch->vnode, *turn.view) &&
+        std::ranges::count(batch->awaited_decisions, decision) > 0)
+      waiting.push_back(batch.get());
   }
-  for (Work* work : waiting) {
-    refuse(work->batch);
-    End(*work);
+  for (Batch* batch : waiting) {
+    refuse(batch->operations);
+    End(*batch);
   }
   Drain(turn);
 }

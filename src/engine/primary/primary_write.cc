@@ -14,119 +14,122 @@ namespace {
 
 constexpr uint32_t kTriesMax = 8;  // in a row, of what nobody takes; then it waits for a tick
 
-// A work that runs again keeps its last write until it has the next.
+// A batch that runs again keeps its last write until it has the next.
 bool IsCurrent(const PendingWrite& write) {
-  return write.work == nullptr || write.work->state == WorkState::kWrite;
+  return write.batch == nullptr || write.batch->state == BatchState::kWrite;
 }
 
 }  // namespace
 
-void Primary::Write(Work& work, std::vector<Change> changes, const Turn& turn) {
-  CHECK(changes.empty() || changes.size() == work.base.size());
+void Primary::Write(Batch& batch, std::vector<Change> changes, const Turn& turn) {
+  CHECK(changes.empty() || changes.size() == batch.base.size());
   // Replicas that have come to the next epoch would ignore it, and its outcome would be unknown.
   // Whoever has replaced the view and then found this primary at rest is seen here, under the lock.
-  if (turn.view->paused() || turn.view->version() != parts_.cluster.view_version()) {
-    EndRound(work);
-    return AwaitReplicas(work, turn);
+  if (turn.view->paused() || turn.view->version() != deps_.cluster.view_version()) {
+    EndRound(batch);
+    return AwaitReplicas(batch, turn);
   }
-  if (AwaitsFlush(work, turn)) return;
-  const bool alone = work.replicas.size() == 1;
+  if (AwaitsFlush(batch, turn)) return;
+  const bool alone = batch.replicas.size() == 1;
   const uint64_t until =
-      alone || Sabotaged(parts_.settings.rules.grants) ? UINT64_MAX : grants_.UntilOf(work.vnode);
+      alone || Sabotaged(deps_.settings.rules.grants) ? UINT64_MAX : grants_.UntilOf(batch.vnode);
   NamedChanges named;
   // A marker's dot would cover an earlier write of this actor, and replace nothing of what that has
   // replaced where it was taken.
   const auto may_mark = [&](size_t key) {
-    const bool is_unknown = unknown_.contains(work.base.entries()[key]->key());
-    return work.may_mark && (!is_unknown || Sabotaged(parts_.settings.rules.mark_known_only));
+    const bool is_unknown = unknown_.contains(batch.base.entries()[key]->key());
+    return batch.may_mark && (!is_unknown || Sabotaged(deps_.settings.rules.mark_known_only));
   };
-  if (!NameChanges(parts_, work.base, std::move(changes), may_mark, alone, until, turn.now_ms,
+  if (!NameChanges(deps_, batch.base, std::move(changes), may_mark, alone, until, turn.now_ms,
                    &named)) {
-    if (until == UINT64_MAX || grants_.Has(work.vnode, turn)) return RunAgain(work, turn);
+    if (until == UINT64_MAX || grants_.Has(batch.vnode, turn)) return RunAgain(batch, turn);
     // The grant has run out meanwhile. If it is renewed without a break, the base is still fresh.
-    EndRound(work);
-    return NeedGrant(work, turn);
+    EndRound(batch);
+    return NeedGrant(batch, turn);
   }
   auto& [message, entries, patches, history] = named;
   if (!alone) {
-    for (const OperationPtr& each : work.batch) {
+    for (const OperationPtr& each : batch.operations) {
       if (each->is_recorded && !each->answered) history.completions.push_back(each->completion());
     }
     message.history = history.Encode();
   }
-  for (const UndecidedGroup& each : work.batch.front()->concludes) {
+  for (const UndecidedGroup& each : batch.operations.front()->concludes) {
     message.concluded.push_back(NameOf(*each));
   }
-  const Commands* commands = work.batch.front()->job.commands.get();
-  if (commands != nullptr && !commands->HoldsKeys() && !work.confirming) {
+  const Commands* commands = batch.operations.front()->job.commands.get();
+  if (commands != nullptr && !commands->HoldsKeys() && !batch.confirming) {
     message.decision = commands->decision;
   }
-  const Effort effort{.written_keys = entries.size()};
-  if (ExtraTimeMs(effort, turn) > 0) RenewDeadlines(work, effort, turn);
-  BeginRound(work, State::kWrite, turn);
-  message.id = work.round;
-  message.of_epoch = work.replicas.epoch();
-  if (work.write != nullptr) writes_.Remove(*work.write);
-  work.write = &writes_.Add(write_deps_, work.vnode, std::move(entries));
-  work.write->work = &work;
-  work.write->Send(message, patches, work.replicas, work.write->slot, turn);
+  const RequestCost cost{.written_keys = entries.size()};
+  if (ExtraTimeMs(cost, turn) > 0) RenewDeadlines(batch, cost, turn);
+  BeginRound(batch, State::kWrite, turn);
+  message.id = batch.round;
+  message.of_epoch = batch.replicas.epoch();
+  if (batch.write != nullptr) writes_.Remove(*batch.write);
+  batch.write = &writes_.Add(write_deps_, batch.vnode, std::move(entries));
+  batch.write->batch = &batch;
+  batch.write->Send(message, patches, batch.replicas, batch.write->slot, turn);
   stripe_.CommitLogged();
-  Evaluate(work, turn);
+  Evaluate(batch, turn);
 }
 
-void Primary::Evaluate(Work& work, const Turn& turn) {
-  CHECK(work.state == State::kWrite);
-  switch (work.write->Evaluate(turn)) {
+void Primary::Evaluate(Batch& batch, const Turn& turn) {
+  CHECK(batch.state == State::kWrite);
+  switch (batch.write->Evaluate(turn)) {
     case GuardedWrite::Outcome::kOpen:
       // Enough have taken it: it waits for a lease to end, or for the disk.
-      if (work.write->tally().OwnWouldDo()) LookAt(work, turn.now_ms);
+      if (batch.write->tally().OwnWouldDo()) ScheduleTick(batch, turn.now_ms);
       return;
-    case GuardedWrite::Outcome::kKept:
-      TimeReplicated(work.sent_us, turn);
-      AnswerWritten(work, turn);
-      return AwaitVerdict(*work.write, turn);
-    case GuardedWrite::Outcome::kNobodyTook:
-      return RunAgain(work, turn);
+    case GuardedWrite::Outcome::kPrepared:
+      TimeReplicated(batch.sent_us, turn);
+      AnswerWritten(batch, turn);
+      return AwaitVerdict(*batch.write, turn);
+    case GuardedWrite::Outcome::kRejected:
+      return RunAgain(batch, turn);
     case GuardedWrite::Outcome::kUnknown:
       // What only confirms has written nothing of the operations'.
-      for (const OperationPtr& operation : work.batch) {
-        if (work.confirming && !operation->answered)
-          replier_.AnswerNoQuorum(*operation, Outcome::kRefused, work.got(), turn);
+      for (const OperationPtr& operation : batch.operations) {
+        if (batch.confirming && !operation->answered)
+          replier_.AnswerNoQuorum(*operation, Outcome::kRefused, batch.got(), turn);
       }
-      GiveUpWrite(work, true);
-      return EndWithoutQuorum(work, Outcome::kUnknown, turn);
+      GiveUpWrite(batch, true);
+      return EndWithoutQuorum(batch, Outcome::kUnknown, turn);
     case GuardedWrite::Outcome::kDecided:
       break;
   }
-  TimeReplicated(work.sent_us, turn);
+  TimeReplicated(batch.sent_us, turn);
   if (!unknown_.empty()) {
-    for (const CachedRecord* entry : work.base.entries()) unknown_.erase(std::string(entry->key()));
+    for (const CachedRecord* entry : batch.base.entries())
+      unknown_.erase(std::string(entry->key()));
   }
-  if (work.confirming)
-    return work.batch.front()->is_guarded ? Requeue(work) : WriteUnguarded(work, true, turn);
-  if (!work.batch.front()->concludes.empty()) OnConcluded(work);
-  AnswerWritten(work, turn);
+  if (batch.confirming)
+    return batch.operations.front()->is_guarded ? Requeue(batch)
+                                                : WriteUnguarded(batch, true, turn);
+  if (!batch.operations.front()->concludes.empty()) OnConcluded(batch);
+  AnswerWritten(batch, turn);
   // More replicas may have been asked for than there are to be had.
-  if (!work.answered() && !work.write->tally().AllAnswered()) return LookAt(work, turn.now_ms);
-  EndWithoutQuorum(work, Outcome::kUnknown, turn);
+  if (!batch.answered() && !batch.write->tally().AllAnswered())
+    return ScheduleTick(batch, turn.now_ms);
+  EndWithoutQuorum(batch, Outcome::kUnknown, turn);
 }
 
-void Primary::AnswerWritten(Work& work, const Turn& turn) {
-  CHECK(work.write->tally().Decided());
-  if (turn.view->has_sites() && work.write->is_kept_aside() &&
-      !Sabotaged(parts_.settings.rules.site_barrier)) {
-    for (const OperationPtr& operation : work.batch) {
+void Primary::AnswerWritten(Batch& batch, const Turn& turn) {
+  CHECK(batch.write->tally().Decided());
+  if (turn.view->has_sites() && batch.write->is_kept_aside() &&
+      !Sabotaged(deps_.settings.rules.site_barrier)) {
+    for (const OperationPtr& operation : batch.operations) {
       if (operation->awaits_site)
-        operation->group_time = work.write->message().items.front().dot.time;
+        operation->group_time = batch.write->message().items.front().dot.time;
     }
   }
-  replier_.AnswerReady(work.batch, work.write->tally(), work.write->sequence(), turn);
+  replier_.AnswerReady(batch.operations, batch.write->tally(), batch.write->sequence(), turn);
 }
 
-void Primary::GiveUpWrite(Work& work, bool taken) {
-  if (work.state != State::kWrite || work.write->decided()) return;
-  const uint64_t undone = Abandon(*work.write, taken);
-  for (const OperationPtr& operation : work.batch) operation->undone = undone;
+void Primary::GiveUpWrite(Batch& batch, bool taken) {
+  if (batch.state != State::kWrite || batch.write->decided()) return;
+  const uint64_t undone = Abandon(*batch.write, taken);
+  for (const OperationPtr& operation : batch.operations) operation->undone = undone;
 }
 
 uint64_t Primary::Abandon(GuardedWrite& write, bool taken) {
@@ -137,41 +140,41 @@ uint64_t Primary::Abandon(GuardedWrite& write, bool taken) {
 }
 
 // Nobody has taken it.
-void Primary::RunAgain(Work& work, const Turn& turn) {
-  GiveUpWrite(work, false);
-  EndRound(work);
-  DoubtBase(work);
+void Primary::RunAgain(Batch& batch, const Turn& turn) {
+  GiveUpWrite(batch, false);
+  EndRound(batch);
+  DoubtBase(batch);
   // Local writes of other sites may spoil every try. The coordinator sends it again.
-  if (work.tries > 0 && HoldsUpLocal(work, turn))
-    return EndWithoutQuorum(work, Outcome::kRefused, turn);
-  if (++work.tries < kTriesMax) return NeedGrant(work, turn);
-  AwaitReplicas(work, turn);
+  if (batch.tries > 0 && HoldsUpLocal(batch, turn))
+    return EndWithoutQuorum(batch, Outcome::kRefused, turn);
+  if (++batch.tries < kTriesMax) return NeedGrant(batch, turn);
+  AwaitReplicas(batch, turn);
 }
 
-void Primary::AwaitReplicas(Work& work, const Turn& turn) {
-  work.state = State::kAwaitsReplicas;
-  LookAt(work, turn.now_ms);
+void Primary::AwaitReplicas(Batch& batch, const Turn& turn) {
+  batch.state = State::kAwaitsReplicas;
+  ScheduleTick(batch, turn.now_ms);
 }
 
 bool Primary::IsHeld(std::span<CachedRecord* const> entries) const {
-  const uint16_t dbs = parts_.holds.dbs();
-  if (dbs == 0 || Sabotaged(parts_.settings.rules.hold_writes)) return false;
+  const uint16_t dbs = deps_.holds.dbs();
+  if (dbs == 0 || Sabotaged(deps_.settings.rules.hold_writes)) return false;
   return std::ranges::any_of(entries, [dbs](const CachedRecord* entry) {
     return (dbs & BitOfDb(DbOf(entry->key()))) != 0;
   });
 }
 
-bool Primary::AwaitsFlush(Work& work, const Turn& turn) {
-  if (!IsHeld(work.base.entries())) return false;
-  EndRound(work);
-  AwaitReplicas(work, turn);
+bool Primary::AwaitsFlush(Batch& batch, const Turn& turn) {
+  if (!IsHeld(batch.base.entries())) return false;
+  EndRound(batch);
+  AwaitReplicas(batch, turn);
   return true;
 }
 
 // Every share has later dots than its decision's name. So if a flush ends any share of a
 // transaction, this is true of each that comes after the flush.
 bool Primary::IsFlushedSince(const std::string& decision, const BaseRecords& base) const {
-  if (decision.empty() || Sabotaged(parts_.settings.rules.flush_shares)) return false;
+  if (decision.empty() || Sabotaged(deps_.settings.rules.flush_shares)) return false;
   uint64_t flushed = 0;
   for (size_t i = 0; i < base.size(); ++i) flushed = std::max(flushed, base.FlushedOf(i));
   return flushed != 0 && TimeOfDecision(decision) <= flushed;
@@ -187,7 +190,7 @@ void Primary::OnAck(Peer from, const SentFrame& frame, size_t index, bool heard,
   SLOW_CHECK(stripe_.mutex().IsHeld());
   if (PendingWrite* write = WriteAt(frame, index)) {
     heard ? write->OnHeard(from) : write->OnAck(from);
-    write->work != nullptr ? Evaluate(*write->work, turn) : EvaluateCommand(*write, turn);
+    write->batch != nullptr ? Evaluate(*write->batch, turn) : EvaluateCommand(*write, turn);
   }
   for (const SentFrame::Key& key : frame.KeysOf(index)) {
     if (standing != nullptr && key.size != 0)
@@ -201,36 +204,36 @@ void Primary::OnAck(Peer from, const SentFrame& frame, size_t index, bool heard,
 void Primary::JoinStep(std::string_view key, uint64_t time, Peer from, const Standing& standing,
                        const Turn& turn) {
   CachedRecord* entry = stripe_.Find(key);
-  if (entry == nullptr || parts_.changes.HasUndecided(key)) return;
+  if (entry == nullptr || deps_.changes.HasUndecided(key)) return;
   const Version* newest = Newest(entry->record);
   const auto parts = SplitRecordKey(key);
-  if (newest == nullptr || newest->dot != Dot{parts_.clock.actor(), time} || !parts.has_value())
+  if (newest == nullptr || newest->dot != Dot{deps_.clock.actor(), time} || !parts.has_value())
     return;
-  parts_.lease_keeper.ValidateAfterWrite(*entry, turn.view->topology().VnodeOf(parts->slot),
-                                         *turn.view, from, standing);
+  deps_.lease_keeper.ValidateAfterWrite(*entry, turn.view->topology().VnodeOf(parts->slot),
+                                        *turn.view, from, standing);
 }
 
 void Primary::OnNack(Peer from, const Changes::Place& place, const Nack& nack, const Turn& turn) {
   SLOW_CHECK(stripe_.mutex().IsHeld());
   PendingWrite* const write = WriteAt(*place.frame, place.index);
   if (nack.lacks_base && write != nullptr && write->SendWhole(from, turn)) return;
-  parts_.changes.OnNack(from, place);
-  if (!Sabotaged(parts_.settings.rules.conclude_groups)) ConcludeTold(nack.undecided, from, turn);
+  deps_.changes.OnNack(from, place);
+  if (!Sabotaged(deps_.settings.rules.conclude_groups)) ConcludeTold(nack.undecided, from, turn);
   if (write != nullptr) {
     if (nack.holder_is_another && write->replicas().Counts(from))
       grants_.GiveUp(write->vnode(), turn);
     write->OnNack(from);
-    write->work != nullptr ? Evaluate(*write->work, turn) : EvaluateCommand(*write, turn);
+    write->batch != nullptr ? Evaluate(*write->batch, turn) : EvaluateCommand(*write, turn);
   }
   Drain(turn);
 }
 
 void Primary::OnSynced(uint64_t round, const Turn& turn) {
   SLOW_CHECK(stripe_.mutex().IsHeld());
-  if (Work* work = WorkOf(round, State::kWrite); work != nullptr) Evaluate(*work, turn);
+  if (Batch* batch = BatchOf(round, State::kWrite); batch != nullptr) Evaluate(*batch, turn);
   if (const uint64_t first = RoundOf(index_, kFirstShareRound); round >= first) {
     PendingWrite* const share = writes_.At(static_cast<uint32_t>(EntryIndex(first, round)));
-    if (share != nullptr && share->work == nullptr) EvaluateCommand(*share, turn);
+    if (share != nullptr && share->batch == nullptr) EvaluateCommand(*share, turn);
   }
   Drain(turn);
 }
@@ -240,7 +243,7 @@ bool Primary::Yield(uint32_t vnode, const Turn& turn) {
   grants_.GiveUp(vnode, turn);
   bool is_open = false;
   writes_.ForVnode(vnode, [&](const PendingWrite& write) {
-    is_open = is_open || (IsCurrent(write) && !write.decided() && !write.kept());
+    is_open = is_open || (IsCurrent(write) && !write.decided() && !write.prepared());
   });
   return !is_open;
 }

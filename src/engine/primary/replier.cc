@@ -35,22 +35,22 @@ bool IsOnItsWayToSite(const Operation& operation, const WriteTally& tally,
 }  // namespace
 
 bool Replier::IsLate(const PendingReply& operation, const Turn& turn) const {
-  return operation.deadline_ms + parts_.timeout_extension.MoreMs(turn.now_ms) <= turn.now_ms;
+  return operation.deadline_ms + deps_.timeout_extension.MoreMs(turn.now_ms) <= turn.now_ms;
 }
 
 bool Replier::WouldStart(const Operation& operation, const Turn& turn) const {
   return !IsLate(operation, turn) &&
-         !FailureOfWriting(parts_.cluster, parts_.disk, *operation.job.commands, turn);
+         !FailureOfWriting(deps_.cluster, deps_.disk, *operation.job.commands, turn);
 }
 
 bool Replier::MayStart(Operation& operation, const Turn& turn) {
   if (IsLate(operation, turn)) {
     AnswerNoQuorum(operation, Outcome::kRefused, 0, turn);
   } else if (const Failure failure =
-                 FailureOfWriting(parts_.cluster, parts_.disk, *operation.job.commands, turn)) {
+                 FailureOfWriting(deps_.cluster, deps_.disk, *operation.job.commands, turn)) {
     Refuse(operation, failure, turn);
   } else if (const std::string& decision = operation.job.commands->decision;
-             !decision.empty() && parts_.decisions.Find(decision).has_value()) {
+             !decision.empty() && deps_.decisions.Find(decision).has_value()) {
     // The part comes too late: others of its transaction have failed.
     AnswerNil(operation, turn);
   }
@@ -62,11 +62,11 @@ bool Replier::Prepare(Operation& operation, SharedDrafts& drafts, SharedDrafts::
   operation.reply.clear();
   operation.lookups = {};
   operation.events.clear();
-  Call call = parts_.calls.Make(0, &operation.lookups, turn);
-  call.events = parts_.events.ListenTo(&operation.events);
+  Call call = deps_.calls.Make(0, &operation.lookups, turn);
+  call.events = deps_.events.ListenTo(&operation.events);
   if (operation.job.commands->MayComeBack()) {
     operation.script = std::make_unique<ScriptContext>();
-    operation.script->scripts = &parts_.scripts;
+    operation.script->scripts = &deps_.scripts;
     operation.script->guess = guess;
   }
   call.script = operation.script.get();
@@ -92,9 +92,9 @@ Failure FailureOfWriting(const ClusterState& cluster, const DiskHealth& disk,
   return {};
 }
 
-void Replier::AnswerReady(const Operations& batch, const WriteTally& tally, uint64_t sequence,
+void Replier::AnswerReady(const Operations& operations, const WriteTally& tally, uint64_t sequence,
                           const Turn& turn) {
-  for (const OperationPtr& operation : batch) {
+  for (const OperationPtr& operation : operations) {
     if (!IsOnItsWayToSite(*operation, tally, *turn.view))
       AnswerIfReady(*operation, tally, sequence, turn);
   }
@@ -105,8 +105,8 @@ void Replier::AnswerIfReady(PendingReply& operation, const WriteTally& tally, ui
                             const Turn& turn) {
   if (operation.answered || !tally.Suffices(operation.need)) return;
   const uint64_t after = tally.OthersSuffice(operation.need) ? 0 : sequence;
-  const bool may_come_sooner = parts_.disk.log_is_slow(turn.now_ms) &&
-                               after > parts_.store.durable() && !tally.AllAnswered();
+  const bool may_come_sooner =
+      deps_.disk.log_is_slow(turn.now_ms) && after > deps_.store.durable() && !tally.AllAnswered();
   if (!may_come_sooner) AnswerDone(operation, after, turn);
 }
 
@@ -128,7 +128,7 @@ void Replier::HandOver(PendingReply& operation, Outcome outcome, std::string byt
   operation.answered = true;
   if (operation.request == 0) return;
   if (operation.script != nullptr && outcome == Outcome::kDone) {
-    parts_.events.OnScriptEnded(*operation.script, operation.loop, turn.out);
+    deps_.events.OnScriptEnded(*operation.script, operation.loop, turn.out);
   }
   TellEvents(operation, outcome, turn);
   turn.out->handovers.push_back(
@@ -139,18 +139,18 @@ void Replier::HandOver(PendingReply& operation, Outcome outcome, std::string byt
 // What may still take effect is no event yet, but nobody should keep a copy of what was there.
 void Replier::TellEvents(const PendingReply& operation, Outcome outcome, const Turn& turn) {
   if (operation.events.empty()) return;
-  const uint32_t lane = parts_.stripes.LaneOf(stripe_);
+  const uint32_t lane = deps_.stripes.LaneOf(stripe_);
   if (outcome == Outcome::kDone) {
-    parts_.events.TellEvents(operation.events, operation.writer, lane, turn.out);
+    deps_.events.TellEvents(operation.events, operation.writer, lane, turn.out);
   } else if (outcome == Outcome::kUnknown) {
-    TellChangedKeys(parts_.channels, operation.events, operation.writer, lane, turn.out);
-    parts_.events.TellEventsOfUnknown(operation.events, lane, turn);
+    TellChangedKeys(deps_.channels, operation.events, operation.writer, lane, turn.out);
+    deps_.events.TellEventsOfUnknown(operation.events, lane, turn);
   }
 }
 
 // What nobody has taken is undone in the own log, too; but that may lose the end of it in a crash,
 // and keep what was to be undone. It would be adopted like any other that is not decided.
-bool Replier::MayComeBack(uint64_t undone) const { return undone > parts_.store.durable(); }
+bool Replier::MayComeBack(uint64_t undone) const { return undone > deps_.store.durable(); }
 
 void Replier::Refuse(PendingReply& operation, const Failure& failure, const Turn& turn) {
   if (MayComeBack(operation.undone)) return AnswerNoQuorum(operation, Outcome::kUnknown, 0, turn);

@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-#include "primary/primary_parts.h"
+#include "primary/primary_deps.h"
 #include "quorum/write_tally.h"
 #include "request/operation.h"
 #include "request/shared_drafts.h"
@@ -24,8 +24,8 @@ Failure FailureOfWriting(const ClusterState& cluster, const DiskHealth& disk,
 
 class Replier {
  public:
-  Replier(const PrimaryParts& parts, uint32_t stripe)
-      : parts_(parts), stripe_(stripe), retried_up_to_(parts.clock.last()) {}
+  Replier(const PrimaryDeps& deps, uint32_t stripe)
+      : deps_(deps), stripe_(stripe), retried_up_to_(deps.clock.last()) {}
 
   // False: it has been refused. A conclusion may start whenever a write may.
   bool MayStart(Operation& operation, const Turn& turn);
@@ -41,7 +41,7 @@ class Replier {
   // With that reply, which leaves when `after` is durable.
   void AnswerDone(PendingReply& operation, uint64_t after, const Turn& turn);
   // The same for those of which enough replicas have what they wrote; `sequence` has the own copy.
-  void AnswerReady(const Operations& batch, const WriteTally& tally, uint64_t sequence,
+  void AnswerReady(const Operations& operations, const WriteTally& tally, uint64_t sequence,
                    const Turn& turn);
   void AnswerIfReady(PendingReply& operation, const WriteTally& tally, uint64_t sequence,
                      const Turn& turn);
@@ -66,7 +66,7 @@ class Replier {
   void TellEvents(const PendingReply& operation, Outcome outcome, const Turn& turn);
   bool MayComeBack(uint64_t undone) const;
 
-  const PrimaryParts& parts_;
+  const PrimaryDeps& deps_;
   const uint32_t stripe_;
   uint64_t retried_up_to_;  // nothing is known of retries from before the start
 };

@@ -12,7 +12,7 @@ namespace kindred {
 namespace {
 
 // For each stand-in, whose place it takes.
-std::vector<Hint> AddressHints(const StandIns& with, const ClusterView& view) {
+std::vector<Hint> AddressHints(const FallbackNodes& with, const ClusterView& view) {
   std::vector<Hint> hints(with.others.size());
   for (size_t i = 0; i < with.away.size() && !hints.empty(); ++i) {
     const size_t node = view.NodeIndexOf(with.away.begin()[i]);
@@ -22,7 +22,7 @@ std::vector<Hint> AddressHints(const StandIns& with, const ClusterView& view) {
 }
 
 // Whose acks count.
-ReplicaSet CountedOf(const StandIns& with, const ReplicaSet& replicas) {
+ReplicaSet CountedOf(const FallbackNodes& with, const ReplicaSet& replicas) {
   PeerList all = with.replicas;
   for (Peer peer : with.others) all.push_back(peer);
   // The copies of who gives the vnode up go with him, and who gets it may have been filled already.
@@ -44,27 +44,27 @@ Dot UnderSecondActor(const Dot& dot) { return {dot.actor ^ 2, dot.time}; }
 
 }  // namespace
 
-UnguardedWrite::UnguardedWrite(Stripe& stripe, const PrimaryParts& parts, Replier& replier,
+UnguardedWrite::UnguardedWrite(Stripe& stripe, const PrimaryDeps& deps, Replier& replier,
                                OperationPtr operation, const ReplicaSet& replicas, uint64_t round)
     : stripe_(stripe),
-      parts_(parts),
+      deps_(deps),
       replier_(replier),
       operation_(std::move(operation)),
       entry_(*operation_->entries.front()),
       replicas_(replicas),
       round_(round) {}
 
-bool UnguardedWrite::LeavesUndecided(const PrimaryParts& parts, const Record& record,
+bool UnguardedWrite::LeavesUndecided(const PrimaryDeps& deps, const Record& record,
                                      const Context& seen) {
   return std::any_of(record.versions.begin(), record.versions.end(), [&](const Version& version) {
     return !seen.Covers(version.dot) &&
-           !MaySpread(version, parts.settings.rules, parts.clock, parts.store);
+           !MaySpread(version, deps.settings.rules, deps.clock, deps.store);
   });
 }
 
-bool UnguardedWrite::MayUseStandIns(const PrimaryParts& parts, const Operation& operation,
-                                    const ReplicaSet& replicas, const StandIns& with) {
-  if (parts.settings.hint_bytes_max == 0 || operation.job.consistency.strict || operation.confirm ||
+bool UnguardedWrite::MayUseFallbacks(const PrimaryDeps& deps, const Operation& operation,
+                                     const ReplicaSet& replicas, const FallbackNodes& with) {
+  if (deps.settings.hint_bytes_max == 0 || operation.job.consistency.strict || operation.confirm ||
       !operation.concludes.empty()) {
     return false;
   }
@@ -83,7 +83,7 @@ bool UnguardedWrite::MayUseStandIns(const PrimaryParts& parts, const Operation& 
 void UnguardedWrite::Send(bool spread, const Turn& turn) {
   const bool buries =
       operation_->job.consistency.context.has_value() && !entry_.record.versions.empty();
-  Dot dot = {parts_.clock.actor(), parts_.clock.Name(turn.now_ms)};
+  Dot dot = {deps_.clock.actor(), deps_.clock.Name(turn.now_ms)};
   if (!spread && IsEdit(*operation_)) dot = UnderSecondActor(dot);
   auto next = Compute(entry_.record, dot, buries, entry_.sequence, turn);
   if (!next.has_value()) return;
@@ -94,24 +94,24 @@ void UnguardedWrite::Send(bool spread, const Turn& turn) {
 // A DEL that finds a tombstone on one replica must not be answered before a majority has that.
 void UnguardedWrite::SendLocal(const ReplicaSet& site, const Record& base, bool differs,
                                bool follows_unknown, const Turn& turn) {
-  repairs_ = differs && !LeavesUndecided(parts_, base, {});
+  repairs_ = differs && !LeavesUndecided(deps_, base, {});
   const bool buries = operation_->job.consistency.context.has_value() && !base.versions.empty();
-  Dot dot = {parts_.clock.actor(), parts_.clock.Name(turn.now_ms)};
+  Dot dot = {deps_.clock.actor(), deps_.clock.Name(turn.now_ms)};
   if (follows_unknown) dot = UnderSecondActor(dot);
   auto next = Compute(base, dot, buries, entry_.sequence, turn);
   if (!next.has_value()) return;
   WriteOwn(*std::move(next));
-  SendToReplicas(Sabotaged(parts_.settings.rules.local_acks) ? replicas_ : site, entry_.record,
-                 true, turn);
+  SendToReplicas(Sabotaged(deps_.settings.rules.local_acks) ? replicas_ : site, entry_.record, true,
+                 turn);
 }
 
-void UnguardedWrite::SendWithStandIns(const StandIns& with, bool follows_unknown,
-                                      StandInActors& actors, const Turn& turn) {
+void UnguardedWrite::SendWithFallbacks(const FallbackNodes& with, bool follows_unknown,
+                                       FallbackActors& actors, const Turn& turn) {
   Operation& operation = *operation_;
   const auto refuse = [&] { replier_.AnswerNoQuorum(operation, Outcome::kRefused, 0, turn); };
   const std::string key(entry_.key());
   const bool is_replica = replicas_.Counts(kSelf);
-  const Hints::Told kept = is_replica ? Hints::Told() : parts_.hints.Of(key);
+  const Hints::Told kept = is_replica ? Hints::Told() : deps_.hints.Of(key);
   const Record& base = is_replica ? entry_.record : kept.record;
   const Context seen = operation.job.consistency.context.has_value()
                            ? *operation.job.consistency.context
@@ -119,9 +119,8 @@ void UnguardedWrite::SendWithStandIns(const StandIns& with, bool follows_unknown
   // Whatever this node has written itself a plain write comes after; a client's context may not
   // have seen it.
   const bool hides = operation.job.consistency.context.has_value() &&
-                     (follows_unknown || LeavesUndecided(parts_, base, seen));
-  if (hides || !parts_.clock.Hear(seen, turn.now_ms) ||
-      !parts_.clock.HearRecord(base, turn.now_ms)) {
+                     (follows_unknown || LeavesUndecided(deps_, base, seen));
+  if (hides || !deps_.clock.Hear(seen, turn.now_ms) || !deps_.clock.HearRecord(base, turn.now_ms)) {
     return refuse();
   }
   // Nothing would keep a second node from running it, too.
@@ -129,9 +128,9 @@ void UnguardedWrite::SendWithStandIns(const StandIns& with, bool follows_unknown
   // Who holds nothing of the key cannot say that there is nothing to delete.
   const bool buries =
       !is_replica || (operation.job.consistency.context.has_value() && !base.versions.empty());
-  Dot dot = {parts_.clock.actor(), parts_.clock.Name(turn.now_ms)};
+  Dot dot = {deps_.clock.actor(), deps_.clock.Name(turn.now_ms)};
   if (IsEdit(operation) && is_replica && follows_unknown) dot = UnderSecondActor(dot);
-  if (IsEdit(operation) && !is_replica && !Sabotaged(parts_.settings.rules.stand_in_actors))
+  if (IsEdit(operation) && !is_replica && !Sabotaged(deps_.settings.rules.stand_in_actors))
     dot = actors.Rename(dot, key, base.context);
   const auto next = Compute(base, dot, buries, std::max(entry_.sequence, kept.after), turn);
   if (!next.has_value()) return;
@@ -141,9 +140,9 @@ void UnguardedWrite::SendWithStandIns(const StandIns& with, bool follows_unknown
     WriteOwn(*next);
   } else {
     const bool is_eligible =
-        StandIns::Eligible(*turn.view, operation.job.commands->vnode).Has(kSelf);
-    const auto after = parts_.hints.Keep(hints.front().targets, key, *next, true, turn.time_ms,
-                                         is_eligible ? turn.view->epoch() : 0);
+        FallbackNodes::Eligible(*turn.view, operation.job.commands->vnode).Has(kSelf);
+    const auto after = deps_.hints.Keep(hints.front().targets, key, *next, true, turn.time_ms,
+                                        is_eligible ? turn.view->epoch() : 0);
     if (!after.has_value()) return refuse();
     hinted_ = *after;
   }
@@ -152,7 +151,7 @@ void UnguardedWrite::SendWithStandIns(const StandIns& with, bool follows_unknown
     const Peer peer = with.others.begin()[i];
     if (peer == kSelf) continue;
     turn.out->sends.push_back(
-        {peer, parts_.stripes.LaneOfVnode(operation.job.commands->vnode),
+        {peer, deps_.stripes.LaneOfVnode(operation.job.commands->vnode),
          Hint{round_, std::move(hints[i].targets), key, *next, !is_replica, replicas_.epoch()}});
   }
 }
@@ -161,7 +160,7 @@ void UnguardedWrite::SendWithStandIns(const StandIns& with, bool follows_unknown
 // `after` is durable.
 std::optional<Record> UnguardedWrite::Compute(const Record& base, const Dot& dot, bool buries,
                                               uint64_t after, const Turn& turn) {
-  SharedDrafts drafts(parts_.settings.rules, turn.time_ms);
+  SharedDrafts drafts(deps_.settings.rules, turn.time_ms);
   drafts.Add(entry_.key(), base);
   NoPages pages;
   replier_.Prepare(*operation_, drafts, {.buries = buries, .unguarded_dot = dot}, turn, {}, &pages);
@@ -189,17 +188,17 @@ std::optional<Record> UnguardedWrite::Compute(const Record& base, const Dot& dot
 
 void UnguardedWrite::WriteOwn(Record record) {
   stripe_.Write(entry_, std::move(record));
-  parts_.lease_keeper.NoteChange(operation_->job.commands->vnode);
+  deps_.lease_keeper.NoteChange(operation_->job.commands->vnode);
 }
 
 void UnguardedWrite::SendToReplicas(const ReplicaSet& counted, const Record& record, bool spread,
                                     const Turn& turn) {
-  counted_ = {.replicas = counted, .readers = parts_.leases.ReadersOf(replicas_, turn.steady_us)};
+  counted_ = {.replicas = counted, .readers = deps_.leases.ReadersOf(replicas_, turn.steady_us)};
   tally_ = WriteTally(&counted_);
   tally_.AddOwn();
   const auto frame = std::make_shared<SentFrame>();
   frame->id = round_;
-  frame->lane = parts_.stripes.LaneOfVnode(operation_->job.commands->vnode);
+  frame->lane = deps_.stripes.LaneOfVnode(operation_->job.commands->vnode);
   frame->sent_ms = turn.now_ms;
   WriteQuorum& all = frame->quorums.emplace_front(WriteQuorum{replicas_});
   for (Peer peer : replicas_) {
@@ -208,7 +207,7 @@ void UnguardedWrite::SendToReplicas(const ReplicaSet& counted, const Record& rec
       all.sent |= replicas_.BitOf(peer);
       turn.out->sends.push_back({peer, frame->lane,
                                  Replicate{round_, std::string(entry_.key()), record,
-                                           parts_.clock.Peek(turn.now_ms), replicas_.epoch()}});
+                                           deps_.clock.Peek(turn.now_ms), replicas_.epoch()}});
     } else {
       all.spared |= replicas_.BitOf(peer);
       tally_.AddNack(peer);
@@ -216,9 +215,9 @@ void UnguardedWrite::SendToReplicas(const ReplicaSet& counted, const Record& rec
   }
   if (!replicas_.Has(kSelf)) return;  // a stand-in has hints instead
   frame->writes.push_back({&all, operation_->job.commands->vnode});
-  parts_.changes.AddKey(*frame, entry_.key(), 0, /*is_wanted=*/true);
-  parts_.changes.BeginFrame(frame);
-  parts_.changes.EndWrite({frame, 0}, true);
+  deps_.changes.AddKey(*frame, entry_.key(), 0, /*is_wanted=*/true);
+  deps_.changes.BeginFrame(frame);
+  deps_.changes.EndWrite({frame, 0}, true);
 }
 
 void UnguardedWrite::Evaluate(const Turn& turn) {
@@ -226,7 +225,7 @@ void UnguardedWrite::Evaluate(const Turn& turn) {
   // Readers of a majority may count on it only if it was written to as many.
   const bool holds_for_readers = !operation_->is_local &&
                                  operation_->need >= replicas_.Majority() &&
-                                 !Sabotaged(parts_.settings.rules.leases_hold_writes);
+                                 !Sabotaged(deps_.settings.rules.leases_hold_writes);
   if (holds_for_readers && tally_.MayBeReadStale(turn.steady_us)) return;
   replier_.AnswerReady({operation_}, tally_, std::max(entry_.sequence, hinted_), turn);
   if (operation_->answered || !tally_.AllAnswered()) return;

@@ -5,10 +5,10 @@
 // along.
 //
 // Where no majority can be reached stand-ins take the place of those that are away
-// (request/stand_ins.h). If no replica is there either, the first stand-in is the primary, and what
-// it keeps for them is all that it knows.
+// (request/fallback_nodes.h). If no replica is there either, the first stand-in is the primary, and
+// what it keeps for them is all that it knows.
 //
-// Part of a primary's work, under its stripe's lock. It is over when its operation is answered,
+// Part of a primary's batch, under its stripe's lock. It is over when its operation is answered,
 // which each of the Send methods and Evaluate may do, or when it needs_guard().
 #ifndef KINDRED_PRIMARY_UNGUARDED_WRITE_H_
 #define KINDRED_PRIMARY_UNGUARDED_WRITE_H_
@@ -16,30 +16,30 @@
 #include <cstdint>
 #include <optional>
 
-#include "primary/primary_parts.h"
+#include "primary/fallback_actors.h"
+#include "primary/primary_deps.h"
 #include "primary/replier.h"
-#include "primary/stand_in_actors.h"
 #include "replica/stripe.h"
-#include "request/stand_ins.h"
+#include "request/fallback_nodes.h"
 
 namespace kindred {
 
 class UnguardedWrite {
  public:
   // `round`: what answers are to name.
-  UnguardedWrite(Stripe& stripe, const PrimaryParts& parts, Replier& replier,
-                 OperationPtr operation, const ReplicaSet& replicas, uint64_t round);
+  UnguardedWrite(Stripe& stripe, const PrimaryDeps& deps, Replier& replier, OperationPtr operation,
+                 const ReplicaSet& replicas, uint64_t round);
 
   // Whether versions would come along with such a write that are not decided yet.
-  static bool LeavesUndecided(const PrimaryParts& parts, const Record& record, const Context& seen);
-  static bool MayUseStandIns(const PrimaryParts& parts, const Operation& operation,
-                             const ReplicaSet& replicas, const StandIns& with);
+  static bool LeavesUndecided(const PrimaryDeps& deps, const Record& record, const Context& seen);
+  static bool MayUseFallbacks(const PrimaryDeps& deps, const Operation& operation,
+                              const ReplicaSet& replicas, const FallbackNodes& with);
 
   // `spread`: to all replicas; otherwise to this node's own only.
   void Send(bool spread, const Turn& turn);
   // `follows_unknown`: a guarded write of the key has come to an unknown end.
-  void SendWithStandIns(const StandIns& with, bool follows_unknown, StandInActors& actors,
-                        const Turn& turn);
+  void SendWithFallbacks(const FallbackNodes& with, bool follows_unknown, FallbackActors& actors,
+                         const Turn& turn);
   // To all replicas, of which only `site` count. `base`: what a majority of these has together;
   // `differs`: not each of them has it.
   void SendLocal(const ReplicaSet& site, const Record& base, bool differs, bool follows_unknown,
@@ -61,7 +61,7 @@ class UnguardedWrite {
                       const Turn& turn);
 
   Stripe& stripe_;
-  const PrimaryParts& parts_;
+  const PrimaryDeps& deps_;
   Replier& replier_;
   const OperationPtr operation_;
   CachedRecord& entry_;

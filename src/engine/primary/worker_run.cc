@@ -58,8 +58,8 @@ Record LoadPage(Stripe& stripe, const std::string& record_key) {
   return DecodeStoredRecord(bytes).value_or(Record());
 }
 
-void RunOnWorker(const NodePages::Deps& parts, Stripe& stripe, LongRun* run) {
-  SharedDrafts drafts(parts.settings.rules, run->call.now_ms);
+void RunOnWorker(const NodePages::Deps& deps, Stripe& stripe, LongRun* run) {
+  SharedDrafts drafts(deps.settings.rules, run->call.now_ms);
   for (const LongRun::Input& input : run->inputs) drafts.Add(input.record_key, input.record);
   Record page;
   const auto find = [&](const std::string& record_key, uint32_t) -> NodePages::Lookup {
@@ -68,7 +68,7 @@ void RunOnWorker(const NodePages::Deps& parts, Stripe& stripe, LongRun* run) {
     page = LoadPage(stripe, record_key);
     return {&page};
   };
-  NodePages pages(parts, run->view->topology(), run->now_ms, run->choices, find);
+  NodePages pages(deps, run->view->topology(), run->now_ms, run->choices, find);
   Call call = run->call;
   call.topology = &run->view->topology();
   call.lookups = &run->lookups;

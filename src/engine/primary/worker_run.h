@@ -16,7 +16,7 @@ namespace kindred {
 Record LoadPage(Stripe& stripe, const std::string& record_key);
 
 // `stripe` is that of all of its keys.
-void RunOnWorker(const NodePages::Deps& parts, Stripe& stripe, LongRun* run);
+void RunOnWorker(const NodePages::Deps& deps, Stripe& stripe, LongRun* run);
 
 }  // namespace kindred
 

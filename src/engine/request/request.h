@@ -29,7 +29,7 @@ struct ScriptCaller {
 // kAuto: unless they would fail where they work key by key.
 enum class Atomicity : uint8_t { kOff, kAuto, kAlways };
 
-// One command; or a *compound* of several that are to run as one (coordinator/group_run.h).
+// One command; or a *compound* of several that are to run as one (coordinator/compound_executor.h).
 struct Request {
   struct Command {
     const CommandRow* row = nullptr;  // kRead, kRecordRead, kWrite, kManyKeys or kScript
@@ -74,7 +74,7 @@ struct Request {
   // With `multi`: they need not be atomic (Commands::is_segment). If it is refused, its commands
   // may be submitted again in smaller segments.
   bool is_segment = false;
-  bool gives_way = false;  // of a segment: it is refused if it would have to compete for its keys
+  bool no_wait = false;  // of a segment: it is refused if it would have to compete for its keys
 };
 
 // A change of the users or of the functions (cluster/roster_changes.h).

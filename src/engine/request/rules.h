@@ -122,7 +122,8 @@ struct Rules {
   Rule mend_differences = true;    // what anti-entropy finds is mended
   Rule settle_with_all = true;  // only of what all replicas hold is let go (maintenance/settler.h)
   Rule widen_scripts = true;    // a run of a script that lacked a key counts for nothing
-  Rule fill_first = true;  // a replacement counts only when it is filled (maintenance/filler.h)
+  Rule fill_first =
+      true;  // a replacement counts only when it is filled (maintenance/bootstrapper.h)
   // Moving data (cluster/members_change.cc).
   Rule fill_moved = true;          // the old replicas go when the new ones are filled
   Rule clean_first = true;         // a node gets a vnode back only after its cleanup

@@ -149,7 +149,7 @@ bool SharedDrafts::RunEach(const Commands& commands, Call call, std::string* byt
     // Of a command that was split this is one key, and the whole has been looked at.
     const bool is_on_one_key = !commands.multi && row.kind < RowKind::kManyKeys && keys.size() == 1;
     ReplyWriter reply(bytes, command.protocol != 0 ? command.protocol : commands.protocol, room);
-    const bool has_wanted = call.script != nullptr && !call.script->wants.empty();
+    const bool has_wanted = call.script != nullptr && !call.script->missing_inputs.empty();
     if (is_on_one_key && &row == &ExpireRow()) {
       RunExpire(command.args.args(), *keys.front(), call, reply);
     } else if (is_on_one_key) {
@@ -160,11 +160,11 @@ bool SharedDrafts::RunEach(const Commands& commands, Call call, std::string* byt
     room = reply.room();
     reply.Finish();
     if (is_on_one_key || call.script == nullptr) continue;
-    ScriptWants& wants = call.script->wants;
-    if (!has_wanted || !wants.AreOnlyKeys()) wants.command = i;
-    if (!wants.AreOnlyKeys()) break;
+    MissingInputs& missing_inputs = call.script->missing_inputs;
+    if (!has_wanted || !missing_inputs.AreOnlyKeys()) missing_inputs.command = i;
+    if (!missing_inputs.AreOnlyKeys()) break;
   }
-  return call.script == nullptr || call.script->wants.empty();
+  return call.script == nullptr || call.script->missing_inputs.empty();
 }
 
 void SharedDrafts::ForChangedPages(

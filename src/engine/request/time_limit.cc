@@ -20,21 +20,21 @@ constexpr uint32_t kHeldTimeoutsMax = 9;  // one more after every second try
 
 }  // namespace
 
-uint64_t ExtraTimeMs(const Effort& work, const Turn& turn) {
+uint64_t ExtraTimeMs(const RequestCost& cost, const Turn& turn) {
   const uint64_t parts_timeouts =
-      work.transaction_keys == 0 ? 0 : 1 + work.transaction_keys / kTransactionKeysPerTimeout;
+      cost.transaction_keys == 0 ? 0 : 1 + cost.transaction_keys / kTransactionKeysPerTimeout;
   const uint64_t transaction_ms =
-      std::max(parts_timeouts * (work.tries + 1) * turn.timeout_ms,
-               work.value_bytes / kValueBytesPerMs * std::min(work.tries + 1, kValueTriesMax));
-  const uint64_t held_timeouts = work.holds_keys ? std::min(work.tries / 2, kHeldTimeoutsMax) : 0;
-  return std::max({work.written_keys / kWrittenKeysPerTimeout * turn.timeout_ms,
-                   work.loaded_keys / kLoadedKeysPerMs, std::min(transaction_ms, kTransactionMsMax),
+      std::max(parts_timeouts * (cost.tries + 1) * turn.timeout_ms,
+               cost.value_bytes / kValueBytesPerMs * std::min(cost.tries + 1, kValueTriesMax));
+  const uint64_t held_timeouts = cost.holds_keys ? std::min(cost.tries / 2, kHeldTimeoutsMax) : 0;
+  return std::max({cost.written_keys / kWrittenKeysPerTimeout * turn.timeout_ms,
+                   cost.loaded_keys / kLoadedKeysPerMs, std::min(transaction_ms, kTransactionMsMax),
                    held_timeouts * (turn.timeout_ms + turn.view->extra_timeout_ms()),
-                   work.late_ms});
+                   cost.late_ms});
 }
 
-void ExtendDeadline(uint64_t* deadline_ms, const Turn& turn, const Effort& work) {
-  *deadline_ms = std::max(*deadline_ms, turn.DeadlineMs(turn.timeout_ms + ExtraTimeMs(work, turn)));
+void ExtendDeadline(uint64_t* deadline_ms, const Turn& turn, const RequestCost& cost) {
+  *deadline_ms = std::max(*deadline_ms, turn.DeadlineMs(turn.timeout_ms + ExtraTimeMs(cost, turn)));
 }
 
 }  // namespace kindred

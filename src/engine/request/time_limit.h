@@ -10,7 +10,7 @@
 
 namespace kindred {
 
-struct Effort {
+struct RequestCost {
   size_t written_keys = 0;      // by one guarded write
   size_t loaded_keys = 0;       // from this node's disk
   size_t transaction_keys = 0;  // of a large transaction, which sends its parts a few at a time
@@ -21,10 +21,10 @@ struct Effort {
 };
 
 // What the step gets beyond one request timeout.
-uint64_t ExtraTimeMs(const Effort& work, const Turn& turn);
+uint64_t ExtraTimeMs(const RequestCost& cost, const Turn& turn);
 
 // A step begins now. The deadline never moves back.
-void ExtendDeadline(uint64_t* deadline_ms, const Turn& turn, const Effort& work = {});
+void ExtendDeadline(uint64_t* deadline_ms, const Turn& turn, const RequestCost& cost = {});
 
 }  // namespace kindred
 

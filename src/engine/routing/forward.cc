@@ -47,11 +47,14 @@ bool PassesCheck(const Request::Command& command) {
 }
 
 bool AreWantsOf(const Commands& commands, std::string_view bytes) {
-  ScriptWants wants;
-  if (!ScriptWants::Decode(bytes, &wants) || wants.command >= commands.list.size()) return false;
-  const auto has_db = [](const ScriptWants::Key& key) { return key.db < kDatabases; };
-  return (commands.is_segment || commands.list[wants.command].row->kind == RowKind::kScript) &&
-         std::ranges::all_of(wants.keys, has_db);
+  MissingInputs missing_inputs;
+  if (!MissingInputs::Decode(bytes, &missing_inputs) ||
+      missing_inputs.command >= commands.list.size())
+    return false;
+  const auto has_db = [](const MissingInputs::Key& key) { return key.db < kDatabases; };
+  return (commands.is_segment ||
+          commands.list[missing_inputs.command].row->kind == RowKind::kScript) &&
+         std::ranges::all_of(missing_inputs.keys, has_db);
 }
 
 bool IsOneReply(std::string_view bytes) {

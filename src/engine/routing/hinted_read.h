@@ -1,6 +1,6 @@
 // A read where fewer replicas can be reached than it asks for: whoever may keep hints counts, too
-// (request/stand_ins.h), and what all of them have together is answered. It may be older than what
-// the replicas have that are away, and is not copied anywhere.
+// (request/fallback_nodes.h), and what all of them have together is answered. It may be older than
+// what the replicas have that are away, and is not copied anywhere.
 //
 // A plain value.
 #ifndef KINDRED_ROUTING_HINTED_READ_H_
@@ -9,14 +9,14 @@
 #include <cstdint>
 
 #include "causal/record.h"
-#include "request/stand_ins.h"
+#include "request/fallback_nodes.h"
 
 namespace kindred {
 
 class HintedRead {
  public:
   // All are waited for, as each may have what the others lack; from `until_ms` on `need` will do.
-  HintedRead(const StandIns& with, uint32_t need, uint64_t until_ms)
+  HintedRead(const FallbackNodes& with, uint32_t need, uint64_t until_ms)
       : need_(need), until_ms_(until_ms), replicas_(with.replicas), asked_(with.replicas) {
     for (Peer peer : with.others) asked_.push_back(peer);
   }

@@ -130,7 +130,7 @@ struct KeyReader::Reading {
   bool has_long_string = false;  // in the own copy
 };
 
-KeyReader::KeyReader(const ReadParts& parts) : parts_(parts), readings_(parts.ids) {}
+KeyReader::KeyReader(const ReadDeps& deps) : deps_(deps), readings_(deps.ids) {}
 KeyReader::~KeyReader() = default;
 
 void KeyReader::Read(Job&& job, const Turn& turn) {
@@ -144,17 +144,17 @@ void KeyReader::Adopt(Job&& job, uint64_t id, const ReplicaSet& replicas, Peer r
   Reading& reading = readings_.AddAs(id, std::move(job), For::kJob);
   reading.attempt = 1;
   reading.awaits = Awaits::kQuorum;
-  reading.hedge_at_ms = asked_ms + parts_.timings.HedgeMs(replica, *turn.view);
+  reading.hedge_at_ms = asked_ms + deps_.timings.HedgeMs(replica, *turn.view);
   const uint32_t need = reading.job.consistency.read.Of(replicas.n());
   QuorumRead& read =
-      reading.read.emplace(parts_, reading.key(), reading.vnode(), replicas, need, false);
+      reading.read.emplace(deps_, reading.key(), reading.vnode(), replicas, need, false);
   read.set_takes_leased();
   read.NoteAsked(replica, asked_ms);
 }
 
 void KeyReader::NoteLeasedAnswer(const Turn& turn) {
   // By then the lease may have run out, if nobody uses it.
-  asks_one_until_ms_ = turn.now_ms + parts_.settings.lease_ms / 2;
+  asks_one_until_ms_ = turn.now_ms + deps_.settings.lease_ms / 2;
 }
 
 void KeyReader::Confirm(const std::string& record_key, const Turn& turn) {
@@ -170,19 +170,19 @@ void KeyReader::Mend(const std::string& record_key, OnMended then, const Turn& t
 }
 
 Job KeyReader::OwnJob(std::shared_ptr<const Commands> commands, const Turn& turn) const {
-  return {std::move(commands), {}, turn.DeadlineMs(parts_.settings.request_timeout_ms)};
+  return {std::move(commands), {}, turn.DeadlineMs(deps_.settings.request_timeout_ms)};
 }
 
 void KeyReader::Begin(Reading& reading, const Turn& turn) {
   const Commands& commands = *reading.job.commands;
   const Level& level = reading.job.consistency.read;
   // The members answer no question of a node that has left, but they run its clients' commands.
-  if (reading.what_for == For::kJob && !level.IsLocal() && parts_.cluster.has_left()) {
+  if (reading.what_for == For::kJob && !level.IsLocal() && deps_.cluster.has_left()) {
     return AskPrimary(reading, turn);
   }
   ReplicaSet replicas = turn.view->ReplicasOf(commands.vnode);
   const bool mends = reading.what_for == For::kMending;
-  const ReplicaSet* const site = mends && !Sabotaged(parts_.settings.rules.local_repair)
+  const ReplicaSet* const site = mends && !Sabotaged(deps_.settings.rules.local_repair)
                                      ? SiteToMend(*turn.view, commands.vnode)
                                      : reading.job.SiteToRead(*turn.view);
   if (site != nullptr) {
@@ -195,32 +195,32 @@ void KeyReader::Begin(Reading& reading, const Turn& turn) {
   if (level.IsLocal()) replicas = ReplicaSet(replicas.epoch(), PeerList(std::span(&kSelf, 1)));
   uint32_t need =
       mends ? ReplicasToMend(*turn.view, commands.vnode, replicas) : level.Of(replicas.n());
-  if (site != nullptr && Sabotaged(parts_.settings.rules.local_reads)) need = 1;
+  if (site != nullptr && Sabotaged(deps_.settings.rules.local_reads)) need = 1;
   const bool leased =
-      parts_.own_copy.MayBeLeased(*commands.list.front().row, reading.job.consistency, turn);
+      deps_.own_copy.MayBeLeased(*commands.list.front().row, reading.job.consistency, turn);
   reading.awaits = Awaits::kDisk;
   reading.read.reset();
   ++reading.attempt;
   if (replicas.Votes(kSelf)) {
-    Stripe& stripe = parts_.stripes.OfVnode(commands.vnode);
+    Stripe& stripe = deps_.stripes.OfVnode(commands.vnode);
     std::lock_guard lock(stripe.mutex());
-    CachedRecord* entry = parts_.loader.FindOrDefer(stripe, reading.key(), [&] {
+    CachedRecord* entry = deps_.loader.FindOrDefer(stripe, reading.key(), [&] {
       return [this, id = reading.id](const Turn& then) {
         if (Reading* loaded = readings_.Find(id)) Begin(*loaded, then);
       };
     });
     if (entry == nullptr) return;
-    const bool covered = leased && parts_.own_copy.IsCovered(stripe, *entry, commands.vnode, turn);
+    const bool covered = leased && deps_.own_copy.IsCovered(stripe, *entry, commands.vnode, turn);
     if (covered) need = 1;
-    reading.read.emplace(parts_, reading.key(), commands.vnode, replicas, need, leased);
+    reading.read.emplace(deps_, reading.key(), commands.vnode, replicas, need, leased);
     if (site != nullptr) reading.read->set_local();
     if (level.IsLocal()) reading.read->set_own_only();
-    if (mends) reading.PrepareMending(entry->record, parts_.settings, *turn.view);
-    if (covered || !parts_.own_copy.LeavesToOthers(entry->sequence, replicas, need, turn)) {
+    if (mends) reading.PrepareMending(entry->record, deps_.settings, *turn.view);
+    if (covered || !deps_.own_copy.LeavesToOthers(entry->sequence, replicas, need, turn)) {
       reading.read->AddOwn(stripe, *entry, turn);
     }
   } else {
-    reading.read.emplace(parts_, reading.key(), commands.vnode, replicas, need, false);
+    reading.read.emplace(deps_, reading.key(), commands.vnode, replicas, need, false);
     if (site != nullptr) reading.read->set_local();
     if (leased) reading.read->set_takes_leased();
   }
@@ -234,7 +234,7 @@ void KeyReader::Begin(Reading& reading, const Turn& turn) {
     reading.awaits = Awaits::kReplicas;
     return;
   }
-  if (can_suffice || site != nullptr || !AskStandIns(reading, need, turn))
+  if (can_suffice || site != nullptr || !AskFallbacks(reading, need, turn))
     AskQuorum(reading, need, turn);
 }
 
@@ -254,8 +254,7 @@ void KeyReader::AskQuorum(Reading& reading, uint32_t need, const Turn& turn) {
 
 void KeyReader::AskMore(Reading& reading, uint32_t count, const Turn& turn) {
   reading.read->AskMore(count, reading.question(), turn.loop, turn);
-  reading.hedge_at_ms =
-      turn.now_ms + parts_.timings.HedgeMs(reading.read->last_asked(), *turn.view);
+  reading.hedge_at_ms = turn.now_ms + deps_.timings.HedgeMs(reading.read->last_asked(), *turn.view);
 }
 
 void KeyReader::OnTell(Peer from, Tell&& tell, const Turn& turn) {
@@ -265,16 +264,16 @@ void KeyReader::OnTell(Peer from, Tell&& tell, const Turn& turn) {
   if (tell.items.size() != 1) return;
   if (reading->awaits != Awaits::kQuorum && reading->awaits != Awaits::kHints) return;
   const Tell::Item& item = tell.items.front();
-  if (!item.same && !parts_.clock.HearRecord(item.record, turn.now_ms)) return;
+  if (!item.same && !deps_.clock.HearRecord(item.record, turn.now_ms)) return;
   if (reading->awaits == Awaits::kHints) {
     reading->hinted->Add(from, item.record);
     return EvaluateHints(*reading, turn);
   }
-  parts_.timings.NoteLatency(from, turn.now_ms - reading->read->asked_ms());
+  deps_.timings.NoteLatency(from, turn.now_ms - reading->read->asked_ms());
   QuorumRead& read = *reading->read;
   if (tell.is_leased && read.takes_leased()) {
     NoteLeasedAnswer(turn);
-    const uint64_t flushed = parts_.flushes.flushed(reading->db());
+    const uint64_t flushed = deps_.flushes.flushed(reading->db());
     return Answer(*reading, DropUpTo(std::move(tell.items.front().record), flushed), 0, turn);
   }
   read.OnTell(from, std::move(tell));
@@ -286,7 +285,7 @@ void KeyReader::OnEnough(Reading& reading, const Turn& turn) {
   QuorumRead& read = *reading.read;
   CHECK(read.Enough());
   if (read.IsOutdated()) return Begin(reading, turn);
-  ReadRepair repair(parts_, *reading.job.commands, read);
+  ReadRepair repair(deps_, *reading.job.commands, read);
   const bool mends = reading.what_for == For::kMending;
   const bool fills = mends && turn.view->HasToFill(reading.vnode());
   if (fills && read.is_local()) return Begin(reading, turn);  // one site may lack a write
@@ -296,7 +295,7 @@ void KeyReader::OnEnough(Reading& reading, const Turn& turn) {
   read.JoinStep(turn);
   const bool differ = !read.tally().Agree() && read.tally().IsQuorum();
   const Record record = DropUpTo(differ ? read.tally().merged() : read.tally().TakeMerged(),
-                                 parts_.flushes.flushed(reading.db()));
+                                 deps_.flushes.flushed(reading.db()));
   // A copy would show one key of a group without the others, such as a root without its pages.
   const bool splits_group = read.is_local() && read.HasMetKeptGroup();
   if (differ && !splits_group && repair.MaySpread(record)) {
@@ -320,17 +319,17 @@ void KeyReader::Answer(Reading& reading, const Record& record, uint64_t after, c
                        bool has_waited) {
   std::vector<std::string> missed, missed_before;
   while (true) {
-    const uint64_t fuel_max = reading.stays_on_loop ? UINT64_MAX : parts_.settings.loop_fuel_max;
+    const uint64_t fuel_max = reading.stays_on_loop ? UINT64_MAX : deps_.settings.loop_fuel_max;
     std::optional<JobResult> result =
-        parts_.own_copy.AnswerWith(*reading.job.commands, record, after,
-                                   reading.id ^ parts_.clock.actor(), fuel_max, &missed, turn);
+        deps_.own_copy.AnswerWith(*reading.job.commands, record, after,
+                                  reading.id ^ deps_.clock.actor(), fuel_max, &missed, turn);
     if (!result.has_value()) return AnswerOnWorker(reading, record, after, turn);
     if (missed.empty()) return End(reading, *std::move(result), turn);
     if (missed == missed_before && has_waited) return Begin(reading, turn);
     if (missed == missed_before || ++reading.page_runs > kPageLoadsMax ||
         !turn.view->IsReplica(reading.vnode()))
       break;
-    Stripe& stripe = parts_.stripes.OfVnode(reading.vnode());
+    Stripe& stripe = deps_.stripes.OfVnode(reading.vnode());
     std::lock_guard lock(stripe.mutex());
     reading.awaits = Awaits::kDisk;
     const auto later = [&] {
@@ -338,12 +337,12 @@ void KeyReader::Answer(Reading& reading, const Record& record, uint64_t after, c
         if (Reading* loaded = readings_.Find(id)) Answer(*loaded, record, after, then, true);
       };
     };
-    if (!parts_.loader.FindAllOrDefer(stripe, missed, later).has_value()) return;
+    if (!deps_.loader.FindAllOrDefer(stripe, missed, later).has_value()) return;
     missed_before = missed;  // they may have come into memory just now
   }
   // A read is passed on within its site only once, as no replica there may have the pages.
   const bool stays = reading.read->is_local() && reading.job.sender == kSelf &&
-                     !Sabotaged(parts_.settings.rules.local_pages);
+                     !Sabotaged(deps_.settings.rules.local_pages);
   const Peer replica =
       stays ? OtherWithMerged(reading.read->tally(), turn.view->ReplicasOf(reading.vnode()))
             : kSelf;
@@ -362,12 +361,11 @@ void KeyReader::AnswerOnWorker(Reading& reading, const Record& record, uint64_t 
   const auto run = std::make_shared<LongRun>();
   run->commands = reading.job.commands;
   run->inputs = {{reading.key(), record}};
-  run->view = parts_.cluster.view();
-  run->call = parts_.calls.Make(0, nullptr, turn);
-  run->choices.seed = reading.id ^ parts_.clock.actor();
+  run->view = deps_.cluster.view();
+  run->call = deps_.calls.Make(0, nullptr, turn);
+  run->choices.seed = reading.id ^ deps_.clock.actor();
   run->now_ms = turn.now_ms;
-  const auto task = [&pages = parts_.calls.pages(),
-                     &stripe = parts_.stripes.OfVnode(reading.vnode()),
+  const auto task = [&pages = deps_.calls.pages(), &stripe = deps_.stripes.OfVnode(reading.vnode()),
                      run] { RunOnWorker(pages, stripe, run.get()); };
   const auto end = [this, id = reading.id, run, after](const Turn& then) {
     Reading& ran = readings_.At(id);
@@ -379,7 +377,7 @@ void KeyReader::AnswerOnWorker(Reading& reading, const Record& record, uint64_t 
         level.IsLocal() || ran.read->is_local() || level.Of(replicas) <= replicas / 2;
     ran.stays_on_loop ? Begin(ran, then) : AskPrimary(ran, then);
   };
-  parts_.waits.UntilComputed(task, end, turn);
+  deps_.waits.UntilComputed(task, end, turn);
 }
 
 void KeyReader::AskPrimary(Reading& reading, const Turn& turn, bool delegates, Peer site_replica) {
@@ -392,19 +390,19 @@ void KeyReader::AskPrimary(Reading& reading, const Turn& turn, bool delegates, P
   // Mending has no use for the reply.
   if (reading.has_long_string && turn.view->peer_version() >= kOutlinesVersion)
     commands = CommandOnRecord(turn.topology(), RecordRow(), reading.key(), kOutlineWord);
-  parts_.router.Send(
+  deps_.router.Send(
       reading.job.Part(std::move(commands), on_confirmed),
       {.writes = false, .confirm = true, .delegates = delegates, .site_replica = site_replica},
       turn);
 }
 
-bool KeyReader::AskStandIns(Reading& reading, uint32_t need, const Turn& turn) {
-  const Settings& settings = parts_.settings;
+bool KeyReader::AskFallbacks(Reading& reading, uint32_t need, const Turn& turn) {
+  const Settings& settings = deps_.settings;
   if (settings.hint_bytes_max == 0 || reading.job.consistency.strict ||
       reading.what_for != For::kJob || need > turn.view->ReplicasOf(reading.vnode()).Majority()) {
     return false;
   }
-  const StandIns with = StandIns::Of(*turn.view, reading.vnode(), false, settings.rules);
+  const FallbackNodes with = FallbackNodes::Of(*turn.view, reading.vnode(), false, settings.rules);
   if (with.size() < need) return false;
   reading.awaits = with.is_lasting ? Awaits::kHints : Awaits::kReplicas;
   if (!with.is_lasting) return true;
@@ -418,7 +416,7 @@ bool KeyReader::AskStandIns(Reading& reading, uint32_t need, const Turn& turn) {
     if (peer != kSelf) turn.out->sends.push_back({peer, turn.loop, ask});
   }
   if (reading.hinted->asked().Has(kSelf)) {
-    const Hints::Told own = parts_.hints.Of(reading.key());
+    const Hints::Told own = deps_.hints.Of(reading.key());
     const bool has_record = reading.read->tally().Has(kSelf);
     reading.hinted_after = std::max(own.after, has_record ? reading.read->own_after() : 0);
     reading.hinted->Add(
@@ -431,7 +429,7 @@ bool KeyReader::AskStandIns(Reading& reading, uint32_t need, const Turn& turn) {
 void KeyReader::EvaluateHints(Reading& reading, const Turn& turn) {
   if (!reading.hinted->Enough(turn.now_ms)) return;
   if (!reading.hinted->is_known()) return Refuse(reading, 0, turn);
-  const Record record = DropUpTo(reading.hinted->merged(), parts_.flushes.flushed(reading.db()));
+  const Record record = DropUpTo(reading.hinted->merged(), deps_.flushes.flushed(reading.db()));
   Answer(reading, record, reading.hinted_after, turn);
 }
 
@@ -459,7 +457,7 @@ void KeyReader::OnTick(const Turn& turn) {
 
 void KeyReader::Tick(Reading& reading, const Turn& turn) {
   if (reading.awaits == Awaits::kWorker) return;
-  const RequestTimeouts& timeouts = parts_.router.timeouts();
+  const RequestTimeouts& timeouts = deps_.router.timeouts();
   const bool is_late = timeouts.IsOver(reading.job.deadline_ms, turn);
   if (is_late ? !timeouts.Renew(reading.job, /*writes=*/false, turn)
               : timeouts.IsToEnd(reading.job, /*writes=*/false, turn)) {
@@ -469,7 +467,7 @@ void KeyReader::Tick(Reading& reading, const Turn& turn) {
   if (reading.awaits == Awaits::kReplicas) return Begin(reading, turn);
   if (reading.awaits != Awaits::kQuorum) return;
   const QuorumRead& read = *reading.read;
-  const bool has_left = reading.what_for == For::kJob && parts_.cluster.has_left();
+  const bool has_left = reading.what_for == For::kJob && deps_.cluster.has_left();
   const bool is_cut_off =
       reading.what_for == For::kJob && !read.is_local() &&
       IsCutOffFromMajority(*turn.view, reading.vnode(), reading.job.consistency.read);

@@ -20,14 +20,14 @@
 #include "request/job.h"
 #include "routing/job_table.h"
 #include "routing/own_copy.h"
-#include "routing/read_parts.h"
+#include "routing/read_deps.h"
 #include "routing/router.h"
 
 namespace kindred {
 
 class KeyReader {
  public:
-  explicit KeyReader(const ReadParts& parts);
+  explicit KeyReader(const ReadDeps& deps);
   ~KeyReader();
 
   // REQUIRES: it is one command that reads one key.
@@ -50,7 +50,7 @@ class KeyReader {
   static uint64_t FirstQuestion(uint64_t id) { return JobIds::Question(id, 1); }
   bool AsksOne(const Turn& turn) const { return turn.now_ms < asks_one_until_ms_; }
   void NoteLeasedAnswer(const Turn& turn);
-  const ReadParts& parts() const { return parts_; }
+  const ReadDeps& deps() const { return deps_; }
 
   void OnTell(Peer from, Tell&& tell, const Turn& turn);
   void OnLinkDown(Peer peer, const Turn& turn);
@@ -73,13 +73,13 @@ class KeyReader {
   // See Router::How.
   void AskPrimary(Reading& reading, const Turn& turn, bool delegates = false,
                   Peer site_replica = kSelf);
-  bool AskStandIns(Reading& reading, uint32_t need, const Turn& turn);  // false: there are none
+  bool AskFallbacks(Reading& reading, uint32_t need, const Turn& turn);  // false: there are none
   void EvaluateHints(Reading& reading, const Turn& turn);
   void Tick(Reading& reading, const Turn& turn);
   void Refuse(Reading& reading, uint32_t got, const Turn& turn);
   void End(Reading& reading, JobResult&& result, const Turn& turn);
 
-  const ReadParts parts_;
+  const ReadDeps deps_;
   JobTable<Reading> readings_;
   uint64_t asks_one_until_ms_ = 0;
 };

@@ -51,9 +51,9 @@ bool WorksOnlyKeyByKey(const Request& request, KeyRange keys, const ClusterView&
   for (size_t i = 0; i < keys.count; ++i) {
     const uint16_t slot = view.topology().SlotOf(request.args[keys.At(i)]);
     const ReplicaSet& replicas = view.ReplicasOf(view.topology().VnodeOf(slot));
-    const bool has_stand_ins = view.members().size() > replicas.size() || !awaits_joiner;
+    const bool has_fallbacks = view.members().size() > replicas.size() || !awaits_joiner;
     const auto serves = [&](Peer peer) {
-      return has_stand_ins ? is_well(peer) : !view.has_disk_trouble(peer);
+      return has_fallbacks ? is_well(peer) : !view.has_disk_trouble(peer);
     };
     PeerList serving;
     std::ranges::copy_if(replicas, std::back_inserter(serving), serves);
@@ -106,7 +106,7 @@ bool OwnCopy::Answer(const Request& request, KeyRange keys, std::string* reply,
   }
   const Covered covered = CoveredBy(row, *request.consistency, turn);
   if (covered == Covered::kNot) return false;
-  if (row.join == Join::kArray && RunsAsOne(request, keys, *turn.view, parts_.settings.rules)) {
+  if (row.join == Join::kArray && RunsAsOne(request, keys, *turn.view, deps_.settings.rules)) {
     return ReadTogether(request, keys, covered, reply, submitted, turn);
   }
   ReplyWriter writer(reply, request.protocol, request.reply_bytes_max);
@@ -121,13 +121,13 @@ bool OwnCopy::Answer(const Request& request, KeyRange keys, std::string* reply,
     }
   }
   writer.Finish();
-  parts_.events.TellEvents(misses, 0, turn.loop, turn.out);
+  deps_.events.TellEvents(misses, 0, turn.loop, turn.out);
   return true;
 }
 
 std::optional<JobResult> OwnCopy::AnswerPart(const Request& part, const Turn& turn) {
   const Covered covered = CoveredBy(*part.row, *part.consistency, turn);
-  if (covered == Covered::kNot || parts_.disk.log_is_slow(turn.now_ms)) return {};
+  if (covered == Covered::kNot || deps_.disk.log_is_slow(turn.now_ms)) return {};
   std::string reply;
   ReplyWriter writer(&reply, part.protocol);
   Submitted at_once;
@@ -135,7 +135,7 @@ std::optional<JobResult> OwnCopy::AnswerPart(const Request& part, const Turn& tu
   if (!AnswerKey(part, part.args, part.args[1], covered, writer, &at_once, &misses, turn)) {
     return {};
   }
-  parts_.events.TellEvents(misses, 0, turn.loop, turn.out);
+  deps_.events.TellEvents(misses, 0, turn.loop, turn.out);
   return JobResult{Outcome::kDone, at_once.after, std::move(reply), at_once.lookups};
 }
 
@@ -144,17 +144,17 @@ bool OwnCopy::AnswerKey(const Request& request, Args args, std::string_view key,
                         const Turn& turn) {
   const uint32_t vnode = LocateKey(turn.topology(), key, request.db, &record_key_);
   if (!turn.view->IsReplica(vnode) && !request.consistency->read.IsLocal()) return false;
-  Stripe& stripe = parts_.stripes.OfVnode(vnode);
-  Call call = parts_.calls.Make(request.db, &submitted->lookups, turn);
+  Stripe& stripe = deps_.stripes.OfVnode(vnode);
+  Call call = deps_.calls.Make(request.db, &submitted->lookups, turn);
   std::lock_guard lock(stripe.mutex());
-  if (parts_.loader.IsLoading(record_key_)) return false;
+  if (deps_.loader.IsLoading(record_key_)) return false;
   const bool writes = request.row->kind == RowKind::kWrite;
   CachedRecord* entry = NeedsOnlyHeader(*request.row) ? stripe.FindOutline(record_key_)
                                                       : stripe.FindUnlocking(record_key_, writes);
   // If it has to be loaded that begins now, or who goes on with the command would look in vain
   // again.
   if (entry == nullptr) {
-    parts_.loader.Load(stripe, record_key_);
+    deps_.loader.Load(stripe, record_key_);
     return false;
   }
   if (!IsEnough(covered, stripe, *entry, vnode, turn)) return false;
@@ -162,17 +162,17 @@ bool OwnCopy::AnswerKey(const Request& request, Args args, std::string_view key,
   std::optional<NodePages> pages;
   if (request.row->run != nullptr) {
     choices.seed = ++last_seed_ ^ turn.steady_us << 16;
-    call.pages = &pages.emplace(parts_.calls.pages(), turn.topology(), turn.now_ms, choices,
+    call.pages = &pages.emplace(deps_.calls.pages(), turn.topology(), turn.now_ms, choices,
                                 FinderIn(stripe));
     // The longer way begins again, in the same turn.
-    pages->set_fuel_max(parts_.settings.loop_fuel_max / 4);
+    pages->set_fuel_max(deps_.settings.loop_fuel_max / 4);
   }
   if (writes) {
     KeyEvents events;
-    call.events = parts_.events.ListenTo(&events);
-    const bool is_done = parts_.primaries.OfVnode(vnode).TryAlone(*entry, *request.row, args, call,
-                                                                  turn, writer, &submitted->after);
-    if (is_done) parts_.events.TellEvents(events, request.writer, turn.loop, turn.out);
+    call.events = deps_.events.ListenTo(&events);
+    const bool is_done = deps_.primaries.OfVnode(vnode).TryAlone(*entry, *request.row, args, call,
+                                                                 turn, writer, &submitted->after);
+    if (is_done) deps_.events.TellEvents(events, request.writer, turn.loop, turn.out);
     return is_done;
   }
   submitted->after = std::max(submitted->after, entry->sequence);
@@ -195,26 +195,26 @@ bool OwnCopy::ReadTogether(const Request& request, KeyRange keys, Covered covere
   for (size_t i = 0; i < keys.count; ++i) {
     const uint32_t vnode =
         LocateKey(turn.topology(), request.args[keys.At(i)], request.db, &record_key_);
-    stripes.push_back(parts_.stripes.IndexOf(vnode));
+    stripes.push_back(deps_.stripes.IndexOf(vnode));
   }
-  const StripeLocks locks(parts_.stripes, stripes);
+  const StripeLocks locks(deps_.stripes, stripes);
   ReplyWriter writer(reply, request.protocol, request.reply_bytes_max);
   writer.Array(keys.count);
-  const Call call = parts_.calls.Make(request.db, &submitted->lookups, turn);
+  const Call call = deps_.calls.Make(request.db, &submitted->lookups, turn);
   KeyEvents misses;
   for (size_t i = 0; i < keys.count && !writer.is_dropped(); ++i) {
     const std::string_view part[] = {request.args[0], request.args[keys.At(i)]};
     const uint32_t vnode = LocateKey(turn.topology(), part[1], request.db, &record_key_);
     if (!turn.view->IsReplica(vnode)) return false;
-    if (parts_.loader.IsLoading(record_key_)) return false;
-    Stripe& stripe = parts_.stripes[stripes[i]];
+    if (deps_.loader.IsLoading(record_key_)) return false;
+    Stripe& stripe = deps_.stripes[stripes[i]];
     CachedRecord* entry = stripe.FindToRead(record_key_);
     if (entry == nullptr || !IsEnough(covered, stripe, *entry, vnode, turn)) return false;
     submitted->after = std::max(submitted->after, entry->sequence);
     RunRead(*request.row, entry->record, part, call, writer, &misses);
   }
   writer.Finish();
-  parts_.events.TellEvents(misses, 0, turn.loop, turn.out);
+  deps_.events.TellEvents(misses, 0, turn.loop, turn.out);
   return true;
 }
 
@@ -225,14 +225,14 @@ void OwnCopy::RunRead(const CommandRow& row, const Record& record, Args args, Ca
     // A record that is borrowed lasts only until a page is looked up.
     const Record root = record;  // NOLINT(performance-unnecessary-copy-initialization)
     Draft draft(root, call.now_ms);
-    if (!Sabotaged(parts_.settings.rules.merge_edits))
+    if (!Sabotaged(deps_.settings.rules.merge_edits))
       MergeSiblings({args[KeysOf(row, args).first], call.db, &draft}, call);
-    call.events = parts_.events.ListenTo(misses);
+    call.events = deps_.events.ListenTo(misses);
     return RunOnKey(row, args, draft, call, false, writer);
   }
   const Version* newest = NewestLive(record, call.now_ms);
   const ValueView view = newest == nullptr ? ValueView() : ViewOf(*newest);
-  call.events = parts_.events.ListenTo(misses);
+  call.events = deps_.events.ListenTo(misses);
   ReadKey(row, newest == nullptr ? nullptr : &view, args, call, writer);
 }
 
@@ -241,15 +241,15 @@ bool OwnCopy::MayBeLeased(const CommandRow& row, const Consistency& consistency,
   const uint32_t replicas = turn.view->replicas();
   // A local write does not wait for leases.
   if (consistency.read.IsLocalQuorum() && turn.view->has_sites()) return false;
-  return parts_.settings.lease_ms != 0 && row.kind == RowKind::kRead &&
+  return deps_.settings.lease_ms != 0 && row.kind == RowKind::kRead &&
          !consistency.read.IsLocal() && consistency.read.Of(replicas) == replicas / 2 + 1;
 }
 
 bool OwnCopy::IsCovered(const Stripe& stripe, CachedRecord& entry, uint32_t vnode,
                         const Turn& turn) const {
   SLOW_CHECK(stripe.mutex().IsHeld());
-  if (!parts_.held_leases.Cover(stripe, entry, vnode, turn)) {
-    parts_.step_joiner.WantWhole(vnode, turn);
+  if (!deps_.held_leases.Cover(stripe, entry, vnode, turn)) {
+    deps_.step_joiner.WantWhole(vnode, turn);
     return false;
   }
   const ReplicaSet& replicas = turn.view->ReplicasOf(vnode);
@@ -258,31 +258,30 @@ bool OwnCopy::IsCovered(const Stripe& stripe, CachedRecord& entry, uint32_t vnod
 
 bool OwnCopy::LeavesToOthers(uint64_t sequence, const ReplicaSet& replicas, uint32_t need,
                              const Turn& turn) const {
-  if (!parts_.disk.log_is_slow(turn.now_ms) || sequence <= parts_.store.durable()) return false;
+  if (!deps_.disk.log_is_slow(turn.now_ms) || sequence <= deps_.store.durable()) return false;
   return turn.view->AliveOf(replicas).size() > need;
 }
 
 bool OwnCopy::IsLeased(const Stripe& stripe, CachedRecord& entry, uint32_t vnode,
                        const Turn& turn) const {
   SLOW_CHECK(stripe.mutex().IsHeld());
-  return HasLeases(parts_.settings, turn) &&
-         IsEnough(Covered::kByLease, stripe, entry, vnode, turn);
+  return HasLeases(deps_.settings, turn) && IsEnough(Covered::kByLease, stripe, entry, vnode, turn);
 }
 
 const CachedRecord* OwnCopy::FindLeased(Stripe& stripe, std::string_view record_key, uint32_t vnode,
                                         const Turn& turn) {
   SLOW_CHECK(stripe.mutex().IsHeld());
-  if (!HasLeases(parts_.settings, turn) || !turn.view->IsReplica(vnode) ||
-      parts_.loader.IsLoading(record_key))
+  if (!HasLeases(deps_.settings, turn) || !turn.view->IsReplica(vnode) ||
+      deps_.loader.IsLoading(record_key))
     return nullptr;
   CachedRecord* entry = stripe.FindToRead(record_key);
-  if (entry == nullptr || Sabotaged(parts_.settings.rules.tell_leased)) return entry;
+  if (entry == nullptr || Sabotaged(deps_.settings.rules.tell_leased)) return entry;
   return IsLeased(stripe, *entry, vnode, turn) ? entry : nullptr;
 }
 
 std::optional<Answered> OwnCopy::TellLeased(const Ask& ask, uint32_t vnode, const Turn& turn) {
   const std::string& key = ask.items.front().key;
-  Stripe& stripe = parts_.stripes.OfVnode(vnode);
+  Stripe& stripe = deps_.stripes.OfVnode(vnode);
   std::lock_guard lock(stripe.mutex());
   const CachedRecord* entry = FindLeased(stripe, key, vnode, turn);
   if (entry == nullptr) return {};
@@ -296,10 +295,10 @@ std::optional<Answered> OwnCopy::TellLeased(const Ask& ask, uint32_t vnode, cons
 bool OwnCopy::IsLeasedAs(const std::string& record_key, const Record& seen, uint64_t seen_ms,
                          const Turn& turn) {
   const uint32_t vnode = turn.view->VnodeOfRecordKey(record_key);
-  Stripe& stripe = parts_.stripes.OfVnode(vnode);
+  Stripe& stripe = deps_.stripes.OfVnode(vnode);
   std::lock_guard lock(stripe.mutex());
   const CachedRecord* entry = FindLeased(stripe, record_key, vnode, turn);
-  return entry != nullptr && entry->sequence <= parts_.store.durable() &&
+  return entry != nullptr && entry->sequence <= deps_.store.durable() &&
          HaveSameDots(entry->record, seen) &&
          (NewestLive(seen, seen_ms) == nullptr || NewestLive(seen, turn.time_ms) != nullptr);
 }
@@ -308,45 +307,45 @@ bool OwnCopy::IsLeasedAs(const std::string& record_key, const Record& seen, uint
 void OwnCopy::NoteDecided(const std::string& record_key, const Record& record, const Turn& turn) {
   const uint32_t vnode = turn.view->VnodeOfRecordKey(record_key);
   if (!turn.view->IsReplica(vnode) || record.versions.empty()) return;
-  Stripe& stripe = parts_.stripes.OfVnode(vnode);
+  Stripe& stripe = deps_.stripes.OfVnode(vnode);
   std::lock_guard lock(stripe.mutex());
   CachedRecord* const entry = stripe.Borrow(record_key);
   if (entry == nullptr) return;
-  if (HaveSameDots(entry->record, record) || Sabotaged(parts_.settings.rules.settle_told))
+  if (HaveSameDots(entry->record, record) || Sabotaged(deps_.settings.rules.settle_told))
     entry->settled = true;
 }
 
 // One other replica has to complete a majority.
 bool OwnCopy::UsesLeases(const Turn& turn) const {
-  return HasLeases(parts_.settings, turn) && turn.view->replicas() / 2 == 1 &&
+  return HasLeases(deps_.settings, turn) && turn.view->replicas() / 2 == 1 &&
          !turn.view->has_left();
 }
 
 bool OwnCopy::IsLeasedWhole(uint32_t vnode, const Turn& turn) const {
-  return UsesLeases(turn) && turn.view->IsReplica(vnode) && !parts_.disk.failed() &&
-         parts_.held_leases.CoverWhole(vnode, turn);
+  return UsesLeases(turn) && turn.view->IsReplica(vnode) && !deps_.disk.failed() &&
+         deps_.held_leases.CoverWhole(vnode, turn);
 }
 
 void OwnCopy::WantLeasedWhole(uint32_t vnode, const Turn& turn) {
   if (!UsesLeases(turn) || !turn.view->IsReplica(vnode) || IsLeasedWhole(vnode, turn)) return;
-  std::lock_guard lock(parts_.stripes.OfVnode(vnode).mutex());
-  parts_.step_joiner.WantWhole(vnode, turn);
+  std::lock_guard lock(deps_.stripes.OfVnode(vnode).mutex());
+  deps_.step_joiner.WantWhole(vnode, turn);
 }
 
 std::optional<Record> OwnCopy::DecidedRecord(const std::string& record_key, const Turn& turn) {
   const uint32_t vnode = turn.view->VnodeOfRecordKey(record_key);
   if (!turn.view->IsReplica(vnode) || turn.view->HasToFill(vnode)) return {};
-  Stripe& stripe = parts_.stripes.OfVnode(vnode);
+  Stripe& stripe = deps_.stripes.OfVnode(vnode);
   std::lock_guard lock(stripe.mutex());
   CachedRecord* entry = stripe.FindToRead(record_key);
   if (entry == nullptr || entry->pins > 0) return {};
   std::optional<Record> record = WithDoneParts(stripe, *entry);
-  if (!record.has_value() || Sabotaged(parts_.settings.rules.compute_from_decided)) return record;
+  if (!record.has_value() || Sabotaged(deps_.settings.rules.compute_from_decided)) return record;
   const auto& versions = record->versions;
   if (versions.empty()) return record;
   if (versions.size() > 1 || !versions.front().guarded) return {};
   const bool is_shown = entry->record.context.Covers(versions.front().dot);
-  return !is_shown || parts_.held_leases.IsSettled(*entry, vnode) ? record : std::nullopt;
+  return !is_shown || deps_.held_leases.IsSettled(*entry, vnode) ? record : std::nullopt;
 }
 
 // The next transaction on a busy key begins before its replicas have heard from its primary.
@@ -357,7 +356,7 @@ std::optional<Record> OwnCopy::WithDoneParts(const Stripe& stripe,
   if (groups.empty()) return entry.record;
   const std::string& decision = groups.front()->decision;
   const bool is_done =
-      groups.size() == 1 && !decision.empty() && parts_.decisions.Find(decision).value_or(false);
+      groups.size() == 1 && !decision.empty() && deps_.decisions.Find(decision).value_or(false);
   return is_done ? std::optional(stripe.Latest(entry)) : std::nullopt;
 }
 
@@ -365,21 +364,21 @@ std::optional<JobResult> OwnCopy::AnswerWithoutPages(const Request& read, const 
                                                      const Turn& turn) {
   if (NeedsMerge(record)) return {};
   JobResult result;
-  Call call = parts_.calls.Make(read.db, &result.lookups, turn);
+  Call call = deps_.calls.Make(read.db, &result.lookups, turn);
   RunChoices choices;
   std::optional<NodePages> pages;
   if (read.row->run != nullptr) {
     choices.seed = ++last_seed_ ^ turn.steady_us << 16;
-    call.pages = &pages.emplace(parts_.calls.pages(), turn.topology(), turn.now_ms, choices,
+    call.pages = &pages.emplace(deps_.calls.pages(), turn.topology(), turn.now_ms, choices,
                                 [](const std::string&, uint32_t) { return NodePages::Lookup(); });
-    pages->set_fuel_max(parts_.settings.loop_fuel_max / 4);
+    pages->set_fuel_max(deps_.settings.loop_fuel_max / 4);
   }
   ReplyWriter writer(&result.reply, read.protocol, read.reply_bytes_max);
   KeyEvents misses;
   RunRead(*read.row, record, read.args, call, writer, &misses);
   if (pages.has_value() && pages->missed() != 0) return {};
   writer.Finish();
-  parts_.events.TellEvents(misses, 0, turn.loop, turn.out);
+  deps_.events.TellEvents(misses, 0, turn.loop, turn.out);
   return result;
 }
 
@@ -388,12 +387,12 @@ std::optional<JobResult> OwnCopy::AnswerWith(const Commands& read, const Record&
                                              std::vector<std::string>* missed, const Turn& turn) {
   const Commands::Command& command = read.list.front();
   JobResult result{.after = after};
-  Stripe& stripe = parts_.stripes.OfVnode(read.vnode);
-  Call call = parts_.calls.Make(command.db, &result.lookups, turn);
+  Stripe& stripe = deps_.stripes.OfVnode(read.vnode);
+  Call call = deps_.calls.Make(command.db, &result.lookups, turn);
   ReplyWriter writer(&result.reply, read.protocol, read.reply_bytes_max);
   KeyEvents misses;
   RunChoices choices{seed};
-  NodePages pages(parts_.calls.pages(), turn.topology(), turn.now_ms, choices, FinderIn(stripe));
+  NodePages pages(deps_.calls.pages(), turn.topology(), turn.now_ms, choices, FinderIn(stripe));
   pages.set_fuel_max(fuel_max);
   call.pages = &pages;
   {
@@ -404,7 +403,7 @@ std::optional<JobResult> OwnCopy::AnswerWith(const Commands& read, const Record&
   if (pages.is_long()) return {};
   writer.Finish();
   *missed = std::move(pages.missed_keys());
-  parts_.events.TellEvents(misses, 0, turn.loop, turn.out);
+  deps_.events.TellEvents(misses, 0, turn.loop, turn.out);
   return result;
 }
 

@@ -33,7 +33,7 @@ bool RunsAsOne(const Request& request, KeyRange keys, const ClusterView& view, c
 class OwnCopy {
  public:
   // All of them outlive it.
-  struct Parts {
+  struct Deps {
     const Settings& settings;
     Store& store;
     Stripes& stripes;
@@ -46,7 +46,7 @@ class OwnCopy {
     StepJoiner& step_joiner;
     const Decisions& decisions;
   };
-  explicit OwnCopy(const Parts& parts) : parts_(parts) {}
+  explicit OwnCopy(const Deps& deps) : deps_(deps) {}
 
   // False: it has to go a longer way, and what was added to `reply` is void.
   bool Answer(const Request& request, KeyRange keys, std::string* reply, Submitted* submitted,
@@ -120,7 +120,7 @@ class OwnCopy {
   void RunRead(const CommandRow& row, const Record& record, Args args, Call call,
                ReplyWriter& writer, KeyEvents* misses) const;
 
-  const Parts parts_;
+  const Deps deps_;
   uint64_t last_seed_ = 0;
   std::string record_key_;  // of the key at hand; it keeps its memory
 };

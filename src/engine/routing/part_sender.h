@@ -51,10 +51,11 @@ class PartSender : public std::enable_shared_from_this<PartSender> {
     std::string decision = {};
     std::function<void(size_t key, Share::Key*)> describe = {};  // kPrepare needs it
     bool when_durable = false;                                   // see RouteOptions
-    KeyReader* reader = nullptr;      // if set, it reads each key in place of the primaries
-    std::optional<Effort> each = {};  // if set, each job has the time for it from when it is sent
-    size_t bytes_max = SIZE_MAX;      // it ends when the answers have more
-    uint64_t ticket = 0;              // see Part
+    KeyReader* reader = nullptr;  // if set, it reads each key in place of the primaries
+    std::optional<RequestCost> each =
+        {};                       // if set, each job has the time for it from when it is sent
+    size_t bytes_max = SIZE_MAX;  // it ends when the answers have more
+    uint64_t ticket = 0;          // see Part
   };
   using Then = std::function<void(Votes&&, const Turn&)>;
 

@@ -65,7 +65,7 @@ void Participant::Run(const Job& job, uint64_t request, const Turn& turn) {
       const bool has_run =
           (part.step == Part::Step::kRead && TryRead(ballot, share, turn)) ||
           (part.step == Part::Step::kPause && TryPause(ballot, share, turn)) ||
-          (part.step == Part::Step::kPrepare && TryPrepare(job, ballot, share, turn));
+          (part.step == Part::Step::kPrepare && TryPrepareShare(job, ballot, share, turn));
       if (!has_run) leaving.push_back(share.index);
     }
   };
@@ -139,8 +139,8 @@ void Participant::Resume(uint64_t ticket, const Turn& turn) {
   }
 }
 
-bool Participant::TryPrepare(const Job& job, const Ballot& ballot, const Located& share,
-                             const Turn& turn) {
+bool Participant::TryPrepareShare(const Job& job, const Ballot& ballot, const Located& share,
+                                  const Turn& turn) {
   SLOW_CHECK(deps_.stripes[share.stripe].mutex().IsHeld());
   CHECK(ballot.part->step == Part::Step::kPrepare);
   const Share& keys = ballot.part->shares[share.index];
@@ -151,8 +151,8 @@ bool Participant::TryPrepare(const Job& job, const Ballot& ballot, const Located
     if (entry == nullptr) return false;
     held.Add(entry);
   }
-  return deps_.primaries[share.stripe].TryPrepare(job, keys, EntryId(ballot.id, share.index),
-                                                  held.entries(), share.vnode, turn);
+  return deps_.primaries[share.stripe].TryPrepareShare(job, keys, EntryId(ballot.id, share.index),
+                                                       held.entries(), share.vnode, turn);
 }
 
 void Participant::RunAsJob(const Job& job, Ballot& ballot, size_t index, const Turn& turn) {

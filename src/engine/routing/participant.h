@@ -68,7 +68,8 @@ class Participant {
   // REQUIRES, for these three: the stripe's lock
   bool TryRead(Ballot& ballot, const Located& share, const Turn& turn);
   bool TryPause(Ballot& ballot, const Located& share, const Turn& turn);
-  bool TryPrepare(const Job& job, const Ballot& ballot, const Located& share, const Turn& turn);
+  bool TryPrepareShare(const Job& job, const Ballot& ballot, const Located& share,
+                       const Turn& turn);
   void RunAsJob(const Job& job, Ballot& ballot, size_t index, const Turn& turn);
   void OnPaused(Ballot& ballot, uint32_t index, Outcome outcome, const Turn& turn);
   void Resume(uint64_t ticket, const Turn& turn);

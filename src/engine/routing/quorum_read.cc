@@ -10,9 +10,9 @@
 
 namespace kindred {
 
-QuorumRead::QuorumRead(const ReadParts& parts, std::string_view key, uint32_t vnode,
+QuorumRead::QuorumRead(const ReadDeps& deps, std::string_view key, uint32_t vnode,
                        const ReplicaSet& replicas, uint32_t need, bool leased)
-    : parts_(parts),
+    : deps_(deps),
       key_(key),
       vnode_(vnode),
       replicas_(replicas),
@@ -23,7 +23,7 @@ QuorumRead::QuorumRead(const ReadParts& parts, std::string_view key, uint32_t vn
 void QuorumRead::AddOwn(const Stripe& stripe, const CachedRecord& entry, const Turn& turn) {
   SLOW_CHECK(stripe.mutex().IsHeld());
   CHECK(asked_.empty());
-  NoteTime(parts_.clock.Peek(turn.now_ms), stripe.fence());
+  NoteTime(deps_.clock.Peek(turn.now_ms), stripe.fence());
   tally_.Add(kSelf, IsQuorum() || is_local_ ? entry.record : stripe.Latest(entry));
   own_after_ = entry.sequence;
   for (const UndecidedGroup& group : stripe.UndecidedOf(entry)) {
@@ -47,16 +47,16 @@ void QuorumRead::AskMore(uint32_t count, uint64_t question, uint32_t lane, const
   ask.of_epoch = replicas_.epoch();
   ask.takes_leased = takes_leased_;
   if (spares_long_strings_ && turn.view->peer_version() >= Ask::kWithholdingVersion)
-    ask.string_bytes_max = parts_.settings.fetched_string_bytes_max;
+    ask.string_bytes_max = deps_.settings.fetched_string_bytes_max;
   ask.items.push_back({std::string(key_), {}});
   if (tally_.Has(kSelf)) {
     ask.items.front().digest = tally_.first_digest();
     // A write of this node that others have not answered may be at all of them while it is not
     // here.
     ask.step =
-        leased_ && !turn.view->VouchersOf(vnode_).empty() && !parts_.changes.HasUndecided(key_);
+        leased_ && !turn.view->VouchersOf(vnode_).empty() && !deps_.changes.HasUndecided(key_);
   }
-  step_ = ask.step ? parts_.generations.Of(vnode_) : 0;
+  step_ = ask.step ? deps_.generations.Of(vnode_) : 0;
   const auto send = [&](Peer peer) {
     if (count == 0 || asked_.Has(peer) || !replicas_.Has(peer) || !turn.view->link_up(peer)) return;
     --count;
@@ -106,12 +106,12 @@ bool QuorumRead::IsCoveredBy(const Record& record, std::span<const UndecidedGrou
 // That goes for versions of groups, too, which replicas keep but do not show. A local read
 // takes what its site shows (routing/site_barrier.h).
 bool QuorumRead::HasToBeConfirmed() const {
-  if (is_local_ || !IsQuorum() || Sabotaged(parts_.settings.rules.confirm_undecided)) return false;
+  if (is_local_ || !IsQuorum() || Sabotaged(deps_.settings.rules.confirm_undecided)) return false;
   const Record& merged = tally_.merged();
   const Version* newest = Newest(merged);
-  const bool flushed = newest != nullptr && newest->dot.time <= parts_.flushes.flushed(DbOf(key_));
+  const bool flushed = newest != nullptr && newest->dot.time <= deps_.flushes.flushed(DbOf(key_));
   const bool decided = tally_.Agree() || newest == nullptr || flushed ||
-                       MaySpread(*newest, parts_.settings.rules, parts_.clock, parts_.store);
+                       MaySpread(*newest, deps_.settings.rules, deps_.clock, deps_.store);
   const auto is_shown = [&](const Dot& dot) { return merged.context.Covers(dot); };
   return !decided || !std::ranges::all_of(undecided_, is_shown);
 }
@@ -122,13 +122,13 @@ bool QuorumRead::HasToBeConfirmed() const {
 void QuorumRead::JoinStep(const Turn& turn) {
   CHECK(Enough());
   if (step_ == 0 || told_.empty() || !tally_.Agree()) return;
-  Stripe& stripe = parts_.stripes.OfVnode(vnode_);
+  Stripe& stripe = deps_.stripes.OfVnode(vnode_);
   std::lock_guard lock(stripe.mutex());
   CachedRecord* entry = stripe.Find(key_);
   const bool as_asked = entry != nullptr && entry->record.Digest() == tally_.first_digest();
-  if (!as_asked || parts_.changes.HasUndecided(key_)) return;
+  if (!as_asked || deps_.changes.HasUndecided(key_)) return;
   if (!stripe.UndecidedOf(*entry).empty()) return;
-  if (!parts_.step_joiner.Joins(vnode_, step_, told_, turn)) return;
+  if (!deps_.step_joiner.Joins(vnode_, step_, told_, turn)) return;
   entry->generation = step_;
   entry->settled = true;
 }

@@ -16,15 +16,15 @@
 #include "quorum/read_tally.h"
 #include "replica/stripe.h"
 #include "request/operation.h"
-#include "routing/read_parts.h"
+#include "routing/read_deps.h"
 
 namespace kindred {
 
 class QuorumRead {
  public:
   // `need` of the replicas are to answer. `leased`: a lease may cover the key from then on.
-  QuorumRead(const ReadParts& parts, std::string_view key, uint32_t vnode,
-             const ReplicaSet& replicas, uint32_t need, bool leased);
+  QuorumRead(const ReadDeps& deps, std::string_view key, uint32_t vnode, const ReplicaSet& replicas,
+             uint32_t need, bool leased);
 
   // Counts this node's record. REQUIRES: nobody has been asked; the stripe's lock.
   void AddOwn(const Stripe& stripe, const CachedRecord& entry, const Turn& turn);
@@ -84,7 +84,7 @@ class QuorumRead {
   void NoteUndecided(const Guarded& kept);
   void NoteTime(uint64_t clock, uint64_t fence);
 
-  const ReadParts& parts_;
+  const ReadDeps& deps_;
   const std::string_view key_;
   const uint32_t vnode_;
   const ReplicaSet replicas_;

@@ -19,7 +19,7 @@ std::optional<Peer> ReadFrames::ReplicaFor(const Request& request, const Turn& t
   if (!reader_.AsksOne(turn) || view.has_sites() || view.has_left() || !view.cuts().empty() ||
       view.topology().is_moving())
     return {};
-  if (!parts_.own_copy.MayBeLeased(row, *request.consistency, turn) ||
+  if (!deps_.own_copy.MayBeLeased(row, *request.consistency, turn) ||
       (row.flags & kFlagNoTouch) != 0 || row.db_of_key != nullptr || ReadsPartOfString(row) ||
       !IsSmallCommand(request.args))
     return {};
@@ -44,7 +44,7 @@ bool ReadFrames::TryAdd(const Request& request, uint64_t id, const Turn& turn) {
   auto last = std::ranges::find(open_, *replica, &Frame::primary);
   if (last == open_.end() || (*last)->is_full() || (*last)->deadline_ms != request.deadline_ms ||
       (*last)->level != request.consistency->read || (*last)->view.get() != turn.view) {
-    std::shared_ptr<const ClusterView> view = parts_.cluster.view();
+    std::shared_ptr<const ClusterView> view = deps_.cluster.view();
     if (view.get() != turn.view) return false;  // another loop has just replaced it
     last = open_.insert(open_.begin(), std::make_unique<Frame>());
     (*last)->primary = *replica;
@@ -66,7 +66,7 @@ bool ReadFrames::TryAdd(const Request& request, uint64_t id, const Turn& turn) {
 void ReadFrames::EndTurn(const Turn& turn) {
   for (; !open_.empty(); open_.pop_back()) {
     Frame& frame = *open_.back();
-    frame.id = parts_.ids.Next(frame.entries.size());
+    frame.id = deps_.ids.Next(frame.entries.size());
     frame.sent_ms = turn.now_ms;
     if (turn.view->link_up(frame.primary)) {
       turn.out->sends.push_back({frame.primary, turn.loop,
@@ -90,7 +90,7 @@ ReadFrames::Frame* ReadFrames::FindWaiting(uint64_t question, Peer from, size_t*
 void ReadFrames::OnTellFrame(Peer from, const TellFrame& told, const Turn& turn) {
   Tell::Item item;
   for (ByteReader in(told.entries); const auto entry = ReadTell(in, &item);) {
-    parts_.flushes.Learn(item.db, item.flushed, turn);
+    deps_.flushes.Learn(item.db, item.flushed, turn);
     size_t index = 0;
     Frame* const frame = FindWaiting(EntryId(told.id, *entry), from, &index);
     if (frame == nullptr || !TryAnswer(*frame, index, item, turn))
@@ -101,12 +101,12 @@ void ReadFrames::OnTellFrame(Peer from, const TellFrame& told, const Turn& turn)
 bool ReadFrames::TryAnswer(Frame& frame, size_t index, const Tell::Item& item, const Turn& turn) {
   const Request request = frame.RequestAt(index, &views_);
   // The record may have versions that a flush has killed, if the replica has not heard of that.
-  if (item.flushed < parts_.flushes.flushed(request.db) ||
-      !parts_.clock.HearRecord(item.record, turn.now_ms))
+  if (item.flushed < deps_.flushes.flushed(request.db) ||
+      !deps_.clock.HearRecord(item.record, turn.now_ms))
     return false;
-  std::optional<JobResult> result = parts_.own_copy.AnswerWithoutPages(request, item.record, turn);
+  std::optional<JobResult> result = deps_.own_copy.AnswerWithoutPages(request, item.record, turn);
   if (!result.has_value()) return false;
-  parts_.timings.NoteLatency(frame.primary, turn.now_ms - frame.sent_ms);
+  deps_.timings.NoteLatency(frame.primary, turn.now_ms - frame.sent_ms);
   reader_.NoteLeasedAnswer(turn);
   ReplyToClient(frame.entries[index].request, *std::move(result), turn);
   Remove(frame, index);
@@ -163,7 +163,7 @@ void ReadFrames::OnLinkDown(Peer peer, const Turn& turn) {
 
 void ReadFrames::OnTick(const Turn& turn) {
   const auto is_due = [&](const Frame& frame) {
-    const uint64_t hedge_at_ms = frame.sent_ms + parts_.timings.HedgeMs(frame.primary, *turn.view);
+    const uint64_t hedge_at_ms = frame.sent_ms + deps_.timings.HedgeMs(frame.primary, *turn.view);
     return frame.view.get() != turn.view || turn.now_ms >= std::min(hedge_at_ms, frame.deadline_ms);
   };
   DissolveIf(is_due, turn);

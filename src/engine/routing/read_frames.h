@@ -21,14 +21,14 @@
 #include "message/frame_messages.h"
 #include "routing/command_frame.h"
 #include "routing/key_reader.h"
-#include "routing/read_parts.h"
+#include "routing/read_deps.h"
 
 namespace kindred {
 
 class ReadFrames {
  public:
   // `reader` outlives it.
-  explicit ReadFrames(KeyReader& reader) : reader_(reader), parts_(reader.parts()) {}
+  explicit ReadFrames(KeyReader& reader) : reader_(reader), deps_(reader.deps()) {}
 
   // Takes a read of one key, which ends as an Outbox::Reply with this id. False: it needs a job.
   bool TryAdd(const Request& request, uint64_t id, const Turn& turn);
@@ -61,7 +61,7 @@ class ReadFrames {
   void DissolveIf(absl::FunctionRef<bool(const Frame&)> is_due, const Turn& turn);
 
   KeyReader& reader_;
-  const ReadParts& parts_;
+  const ReadDeps& deps_;
   std::vector<std::unique_ptr<Frame>> open_;                // the newest first
   absl::btree_map<uint64_t, std::unique_ptr<Frame>> sent_;  // by id
   size_t reads_ = 0, client_requests_ = 0;

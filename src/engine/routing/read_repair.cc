@@ -7,37 +7,37 @@
 
 namespace kindred {
 
-ReadRepair::ReadRepair(const ReadParts& parts, const Commands& commands, const QuorumRead& read)
-    : parts_(parts),
+ReadRepair::ReadRepair(const ReadDeps& deps, const Commands& commands, const QuorumRead& read)
+    : deps_(deps),
       key_(commands.keys.front()),
       vnode_(commands.vnode),
-      stripe_(parts.stripes.OfVnode(vnode_)),
+      stripe_(deps.stripes.OfVnode(vnode_)),
       read_(read) {
   CHECK(read.Enough());
 }
 
 bool ReadRepair::MaySpread(const Record& merged) const {
   return std::ranges::all_of(merged.versions, [this](const Version& v) {
-    return kindred::MaySpread(v, parts_.settings.rules, parts_.clock, parts_.store);
+    return kindred::MaySpread(v, deps_.settings.rules, deps_.clock, deps_.store);
   });
 }
 
 void ReadRepair::Spread(const Record& merged, const Turn& turn) {
   // Rule 6 of primary/primary.h.
   const auto is_decided = [this](const Version& version) {
-    return !version.guarded || parts_.clock.IsDecided(version.dot, parts_.store.durable());
+    return !version.guarded || deps_.clock.IsDecided(version.dot, deps_.store.durable());
   };
   SLOW_CHECK(std::ranges::all_of(merged.versions, is_decided) ||
-             Excused(parts_.settings.rules.spread_decided_only));
+             Excused(deps_.settings.rules.spread_decided_only));
   const Replicate copy = CopyOf(merged, turn);
   for (Peer peer : read_.tally().Behind()) {
     if (peer != kSelf) {
-      turn.out->sends.push_back({peer, parts_.stripes.LaneOfVnode(vnode_), copy});
+      turn.out->sends.push_back({peer, deps_.stripes.LaneOfVnode(vnode_), copy});
       continue;
     }
     std::lock_guard lock(stripe_.mutex());
     CachedRecord* entry = stripe_.Find(key_);
-    if (entry != nullptr) parts_.loader.TakeCopy(stripe_, *entry, copy, turn);
+    if (entry != nullptr) deps_.loader.TakeCopy(stripe_, *entry, copy, turn);
   }
 }
 
@@ -57,9 +57,9 @@ bool ReadRepair::Fill(const Record& merged, const Turn& turn) {
   if (!may_spread) return false;
   std::lock_guard lock(stripe_.mutex());
   // If it has to be loaded the next try finds it.
-  CachedRecord* entry = parts_.loader.FindOrDefer(stripe_, key_, [] { return [](const Turn&) {}; });
+  CachedRecord* entry = deps_.loader.FindOrDefer(stripe_, key_, [] { return [](const Turn&) {}; });
   if (entry == nullptr) return false;
-  return parts_.loader.TakeCopy(stripe_, *entry, CopyOf(merged, turn), turn).message.Is<Ack>();
+  return deps_.loader.TakeCopy(stripe_, *entry, CopyOf(merged, turn), turn).message.Is<Ack>();
 }
 
 }  // namespace kindred

@@ -8,14 +8,14 @@
 
 #include "request/commands.h"
 #include "routing/quorum_read.h"
-#include "routing/read_parts.h"
+#include "routing/read_deps.h"
 
 namespace kindred {
 
 class ReadRepair {
  public:
   // REQUIRES: read.Enough().
-  ReadRepair(const ReadParts& parts, const Commands& commands, const QuorumRead& read);
+  ReadRepair(const ReadDeps& deps, const Commands& commands, const QuorumRead& read);
 
   // If not, the primary has to confirm it first.
   bool MaySpread(const Record& merged) const;
@@ -31,7 +31,7 @@ class ReadRepair {
     return {0, key_, merged, read_.as_of(), turn.view->dealt_epoch()};
   }
 
-  const ReadParts& parts_;
+  const ReadDeps& deps_;
   const std::string& key_;
   const uint32_t vnode_;
   Stripe& stripe_;

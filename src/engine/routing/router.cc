@@ -36,14 +36,14 @@ bool MayChangeSlot(const Commands& commands, const ClusterState& cluster, const 
 
 }  // namespace
 
-Router::Router(const Parts& parts)
-    : parts_(parts),
-      timeouts_(parts.settings, parts.cluster, parts.timeout_extension, parts.disk),
-      routes_(parts.ids),
-      site_barrier_(parts.stripes, parts.loader, parts.ids),
+Router::Router(const Deps& deps)
+    : deps_(deps),
+      timeouts_(deps.settings, deps.cluster, deps.timeout_extension, deps.disk),
+      routes_(deps.ids),
+      site_barrier_(deps.stripes, deps.loader, deps.ids),
       participant_(std::make_unique<Participant>(
-          Participant::Deps{parts.settings, parts.stripes, parts.primaries, parts.ids, parts.loader,
-                            parts.own_copy},
+          Participant::Deps{deps.settings, deps.stripes, deps.primaries, deps.ids, deps.loader,
+                            deps.own_copy},
           [this](Job share, const Turn& turn) { RunForPeer(std::move(share), turn); })) {}
 Router::~Router() = default;
 
@@ -57,7 +57,7 @@ void Router::Send(Job&& job, How how, const Turn& turn) {
 
 void Router::SendOwn(std::shared_ptr<const Commands> commands, How how, Job::Then then,
                      const Turn& turn) {
-  const uint64_t deadline_ms = turn.DeadlineMs(parts_.settings.request_timeout_ms);
+  const uint64_t deadline_ms = turn.DeadlineMs(deps_.settings.request_timeout_ms);
   Send({std::move(commands), {}, deadline_ms, 0, std::move(then)}, how, turn);
 }
 
@@ -78,7 +78,7 @@ void Router::RelayForPeer(Job&& job, Peer to, const Turn& turn) {
 
 // Its view stays the last one in which it was a member, and that names the next replicas.
 Peer Router::PrimaryOf(uint32_t vnode, const ClusterView& view) const {
-  if (!parts_.cluster.has_left()) return view.PrimaryOf(vnode);
+  if (!deps_.cluster.has_left()) return view.PrimaryOf(vnode);
   PeerList candidates;
   for (uint16_t node : view.topology().NextReplicasOf(vnode)) {
     const Peer peer = view.PeerOfNode(node);
@@ -96,8 +96,8 @@ std::optional<Peer> Router::DirectPrimaryOf(const Request& request, uint32_t vno
                           !consistency.write.IsLocalQuorum() &&
                           consistency.write.Of(replicas.n()) >= replicas.Majority() &&
                           replicas.IsMajority(view.ReachableOf(replicas));
-  if (!is_guarded || turn.now_ms + parts_.settings.hedge_ms_max >= request.deadline_ms) return {};
-  const bool anyone = Sabotaged(parts_.settings.rules.first_alive_is_primary);
+  if (!is_guarded || turn.now_ms + deps_.settings.hedge_ms_max >= request.deadline_ms) return {};
+  const bool anyone = Sabotaged(deps_.settings.rules.first_alive_is_primary);
   const Peer primary = anyone && view.IsReplica(vnode) ? kSelf : PrimaryOf(vnode, view);
   const bool is_direct =
       view.link_up(primary) && !view.IsRelayed(primary) && !IsSilent(primary, turn);
@@ -114,21 +114,20 @@ void Router::Adopt(Job&& job, uint64_t id, Peer primary, uint64_t sent_ms) {
 
 void Router::Dispatch(Route& route, const Turn& turn) {
   const Job& job = route.job;
-  const bool is_short = turn.now_ms + parts_.settings.hedge_ms_max >= job.deadline_ms;
+  const bool is_short = turn.now_ms + deps_.settings.hedge_ms_max >= job.deadline_ms;
   if (is_short && !timeouts_.Renew(route.job, route.job.how.writes, turn) &&
       timeouts_.IsOver(job.deadline_ms, turn)) {
     return Refuse(route, turn);
   }
   if (route.job.attempt.is_retry) {
-    if (!RecordsCompletions(*turn.view) || MayChangeSlot(*job.commands, parts_.cluster, turn))
+    if (!RecordsCompletions(*turn.view) || MayChangeSlot(*job.commands, deps_.cluster, turn))
       return Refuse(route, turn);
     route.job.consistency.strict = true;
     route.job.is_plain = false;
   }
   const uint32_t vnode = job.commands->vnode;
-  const bool anyone = Sabotaged(parts_.settings.rules.first_alive_is_primary);
-  if (job.consistency.write.IsLocalQuorum() && parts_.cluster.has_left())
-    route.job.is_plain = false;
+  const bool anyone = Sabotaged(deps_.settings.rules.first_alive_is_primary);
+  if (job.consistency.write.IsLocalQuorum() && deps_.cluster.has_left()) route.job.is_plain = false;
   const bool is_local = job.SiteToWrite(*turn.view) != nullptr;
   Peer primary = anyone && turn.view->IsReplica(vnode) ? kSelf : PrimaryOf(vnode, *turn.view);
   if (IsSilent(turn.view->FirstHopTo(primary), turn)) primary = NextPrimary(vnode, primary, turn);
@@ -157,14 +156,14 @@ bool Router::IsGuarded(const Route& route, const ClusterView& view) const {
   const Consistency& consistency = route.job.consistency;
   if (!route.job.how.writes || consistency.context.has_value()) return false;
   const ReplicaSet& replicas = view.ReplicasOf(route.job.commands->vnode);
-  const bool others_may_stand_in = parts_.settings.hint_bytes_max != 0 && !consistency.strict &&
-                                   !replicas.IsMajority(view.ReachableOf(replicas));
-  return (!others_may_stand_in && consistency.write.Of(replicas.n()) >= replicas.Majority()) ||
+  const bool may_use_fallbacks = deps_.settings.hint_bytes_max != 0 && !consistency.strict &&
+                                 !replicas.IsMajority(view.ReachableOf(replicas));
+  return (!may_use_fallbacks && consistency.write.Of(replicas.n()) >= replicas.Majority()) ||
          (RecordsCompletions(view) && !route.job.commands->IsBlind());
 }
 
 bool Router::RecordsCompletions(const ClusterView& view) const {
-  return !view.has_single_copies() && !Sabotaged(parts_.settings.rules.retry_writes);
+  return !view.has_single_copies() && !Sabotaged(deps_.settings.rules.retry_writes);
 }
 
 // Any time from before the command is sent is safe. The first attempt at this node's own primary
@@ -172,9 +171,9 @@ bool Router::RecordsCompletions(const ClusterView& view) const {
 void Router::NameOnce(Route& route, Peer primary, const Turn& turn) {
   const bool is_recorded = route.if_unknown == IfUnknown::kRetry;
   if (primary == kSelf && route.retries == 0 && !is_recorded) return;
-  const uint64_t time = route.job.once.sent = parts_.clock.Name(turn.now_ms);
+  const uint64_t time = route.job.once.sent = deps_.clock.Name(turn.now_ms);
   if (is_recorded && route.job.attempt.empty())
-    route.job.attempt.request = {parts_.clock.actor(), time};
+    route.job.attempt.request = {deps_.clock.actor(), time};
   if (is_recorded && !route.job.attempt.is_retry) route.job.attempt.since = time;
 }
 
@@ -190,10 +189,10 @@ void Router::RunHere(Route& route, const Turn& turn) {
     return End(route, JobResult::Failed({FailureReason::kTopologyChanging}), turn);
   }
   route.place = JobPlace::kLoading;
-  Stripe& stripe = parts_.stripes.OfVnode(job.commands->vnode);
-  Primary& primary = parts_.primaries.OfVnode(job.commands->vnode);
+  Stripe& stripe = deps_.stripes.OfVnode(job.commands->vnode);
+  Primary& primary = deps_.primaries.OfVnode(job.commands->vnode);
   std::lock_guard lock(stripe.mutex());
-  const auto held = parts_.loader.FindAllOrDefer(stripe, job.commands->keys, [&] {
+  const auto held = deps_.loader.FindAllOrDefer(stripe, job.commands->keys, [&] {
     return [this, id = route.id](const Turn& then) {
       if (Route* loaded = routes_.Find(id)) RunHere(*loaded, then);
     };
@@ -222,11 +221,11 @@ void Router::OnForwarded(Forwarded&& forwarded, const Failure& failure, const Tu
   Route* route = routes_.Find(JobIds::OfQuestion(forwarded.id));
   if (route == nullptr) return;
   const bool is_back = forwarded.outcome == Outcome::kNotHere;
-  if (is_back && !parts_.clock.Hear(forwarded.clock, turn.now_ms)) return;
+  if (is_back && !deps_.clock.Hear(forwarded.clock, turn.now_ms)) return;
   const bool is_latest = forwarded.id == JobIds::Question(route->id, route->sends);
   JobResult result = ResultOf(route->job, std::move(forwarded), failure);
   if (route->job.attempt.is_retry && result.outcome == Outcome::kDone &&
-      Sabotaged(parts_.settings.rules.ignore_unrecorded))
+      Sabotaged(deps_.settings.rules.ignore_unrecorded))
     result.is_recorded = true;
   // Any attempt's answer will do for a read, too. One that takes long would never get the last
   // one's.
@@ -266,7 +265,7 @@ void Router::OnRan(Route& route, JobResult&& result, const Turn& turn) {
     route.job.ExplainNoQuorum(*turn.view);
   // Who was asked may go by a later epoch, of which this node hears in a moment.
   const uint64_t epoch = turn.view->dealt_epoch();
-  const bool is_behind = result.failure.epoch > epoch || parts_.cluster.is_replaced();
+  const bool is_behind = result.failure.epoch > epoch || deps_.cluster.is_replaced();
   Retry(route, is_behind ? epoch : 0, turn);
 }
 
@@ -286,7 +285,7 @@ bool Router::MayFindQuorum(const Route& route, const JobResult& result, const Tu
   const ReplicaSet* const site = job.SiteToWrite(*turn.view);
   const ReplicaSet& replicas = site != nullptr ? *site : turn.view->ReplicasOf(job.commands->vnode);
   const uint32_t need = std::max(job.consistency.write.Of(replicas.n()), replicas.Majority());
-  const bool has_time = turn.now_ms + parts_.settings.hedge_ms_max < job.deadline_ms;
+  const bool has_time = turn.now_ms + deps_.settings.hedge_ms_max < job.deadline_ms;
   return replicas.SufficeToKeep(turn.view->ReachableOf(replicas), need) &&
          (has_time || timeouts_.MayGoOn(job, route.job.how.writes, turn));
 }
@@ -304,7 +303,7 @@ void Router::Retry(Route& route, uint64_t outdated_epoch, const Turn& turn) {
 
 void Router::SendReturned(const Turn& turn) {
   // A node that has left never installs the epoch without it.
-  const uint64_t epoch = turn.view->dealt_epoch() + (parts_.cluster.has_left() ? 1 : 0);
+  const uint64_t epoch = turn.view->dealt_epoch() + (deps_.cluster.has_left() ? 1 : 0);
   std::vector<uint64_t> ready;
   for (const uint64_t id : returned_) {
     const Route& route = routes_.At(id);
@@ -340,13 +339,13 @@ void Router::End(Route& route, JobResult&& result, const Turn& turn) {
     result = JobResult::Failed(Failure::ReadTimeout(0, route.job.WriteNeed(*turn.view)));
   }
   if (route.place == JobPlace::kReturned) returned_.erase(route.id);
-  if (route.job.how.when_durable && result.after > parts_.store.durable()) {
+  if (route.job.how.when_durable && result.after > deps_.store.durable()) {
     route.place = JobPlace::kSyncing;
     const uint64_t after = std::exchange(result.after, 0);
     const auto end = [this, id = route.id, result](const Turn& then) {
       if (Route* synced = routes_.Find(id)) End(*synced, JobResult(result), then);
     };
-    return parts_.waits.UntilDurable(after, end, turn);
+    return deps_.waits.UntilDurable(after, end, turn);
   }
   const auto ended = routes_.Take(route.id);
   if (result.group_time != 0 && !ended->is_for_peer && ended->job.commands->decision.empty())
@@ -361,7 +360,7 @@ void Router::EndWhenShown(Job&& job, JobResult&& result, const Turn& turn) {
     result.after = std::max(result.after, after);
     then(std::move(result), later);
   };
-  site_barrier_.Await({&group, 1}, turn.DeadlineMs(parts_.settings.request_timeout_ms),
+  site_barrier_.Await({&group, 1}, turn.DeadlineMs(deps_.settings.request_timeout_ms),
                       std::move(end), turn);
 }
 

@@ -58,7 +58,7 @@ class Router {
   using How = RouteOptions;
 
   // All of them outlive it.
-  struct Parts {
+  struct Deps {
     const Settings& settings;
     Store& store;
     Stripes& stripes;
@@ -74,7 +74,7 @@ class Router {
     PeerTimings& timings;
     OwnCopy& own_copy;
   };
-  explicit Router(const Parts& parts);
+  explicit Router(const Deps& deps);
   ~Router();
 
   // REQUIRES: its keys are of one vnode, or it is a part (request/part.h).
@@ -139,7 +139,7 @@ class Router {
   void NoteUnknown(Route& route);
   void SendReadToNext(Route& route, const Turn& turn);
 
-  const Parts parts_;
+  const Deps deps_;
   RequestTimeouts timeouts_;
   JobTable<Route> routes_;
   absl::btree_set<uint64_t> returned_;  // ids of those that are to be sent again

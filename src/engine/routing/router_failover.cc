@@ -56,8 +56,8 @@ Peer Router::NextPrimary(uint32_t vnode, Peer has_it, const Turn& turn) const {
 bool Router::IsSilent(Peer peer, const Turn& turn) const {
   if (silent_ms_.empty()) return false;
   const auto found = silent_ms_.find(peer);
-  return found != silent_ms_.end() && parts_.timings.heard_ms(peer) < found->second &&
-         turn.now_ms < found->second + parts_.settings.suspect_after_ms;
+  return found != silent_ms_.end() && deps_.timings.heard_ms(peer) < found->second &&
+         turn.now_ms < found->second + deps_.settings.suspect_after_ms;
 }
 
 // Whether the node that was sent a command has been silent for so long that the next one should get
@@ -66,11 +66,11 @@ bool Router::IsSilent(Peer peer, const Turn& turn) const {
 bool Router::HasFallenSilent(Peer target, uint64_t sent_ms, bool may_retry, const Turn& turn) {
   if (!turn.view->alive(target)) return true;
   // It may be sent, or store, something large.
-  if (parts_.timeout_extension.MoreMs(turn.now_ms) > 0) return false;
-  const Settings& settings = parts_.settings;
-  const uint64_t heard_ms = std::max(sent_ms, parts_.timings.heard_ms(target));
+  if (deps_.timeout_extension.MoreMs(turn.now_ms) > 0) return false;
+  const Settings& settings = deps_.settings;
+  const uint64_t heard_ms = std::max(sent_ms, deps_.timings.heard_ms(target));
   const uint64_t away_ms = turn.view->round_trip_ms(target);
-  if (turn.now_ms >= heard_ms + away_ms + settings.hedge_ms_max) parts_.timings.Probe(target, turn);
+  if (turn.now_ms >= heard_ms + away_ms + settings.hedge_ms_max) deps_.timings.Probe(target, turn);
   const uint64_t silence_ms =
       2 * away_ms + std::max(2 * settings.hedge_ms_max, settings.suspect_after_ms / 3);
   return turn.now_ms >= heard_ms + silence_ms || (IsSilent(target, turn) && may_retry);
@@ -81,7 +81,7 @@ bool Router::HasFallenSilent(const Route& route, const Turn& turn) {
   return HasFallenSilent(route.target, route.sent_ms, route.if_unknown != IfUnknown::kNoRetry,
                          turn) &&
          (!turn.view->alive(route.target) || !MayTakeLong(*route.job.commands) ||
-          Sabotaged(parts_.settings.rules.await_busy_primary));
+          Sabotaged(deps_.settings.rules.await_busy_primary));
 }
 
 // The next replica gets the read as well, unless there is none yet.
@@ -113,7 +113,7 @@ void Router::OnLost(Route& route, const Turn& turn) {
 
 void Router::NoteUnknown(Route& route) {
   if (route.if_unknown == IfUnknown::kRetry && !std::exchange(route.job.attempt.is_retry, true))
-    parts_.counters.NoteRetried();
+    deps_.counters.NoteRetried();
 }
 
 void Router::OnDeadline(Route& route, const Turn& turn) {
@@ -147,13 +147,13 @@ void Router::OnLinkDown(Peer peer, const Turn& turn) {
 
 void Router::OnTick(const Turn& turn) {
   std::vector<uint64_t> ended, late, silent;
-  const uint64_t over_ms = turn.now_ms - parts_.timeout_extension.MoreMs(turn.now_ms);
+  const uint64_t over_ms = turn.now_ms - deps_.timeout_extension.MoreMs(turn.now_ms);
   routes_.ForNextSlice([&](uint64_t id, const Route& route) {
     const Job& job = route.job;
     const bool is_awaited = route.place == JobPlace::kForwarded && !route.is_for_peer;
     // This node's primary has given it more time, for a long command.
     const bool is_extended = route.place == JobPlace::kHere && job.connection != 0 &&
-                             job.deadline_ms + parts_.settings.hedge_ms_max <= over_ms;
+                             job.deadline_ms + deps_.settings.hedge_ms_max <= over_ms;
     if (is_extended ? !timeouts_.MayGoOn(job, route.job.how.writes, turn)
                     : timeouts_.IsToEnd(job, route.job.how.writes, turn)) {
       ended.push_back(id);

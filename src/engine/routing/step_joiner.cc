@@ -15,24 +15,24 @@ constexpr uint64_t kAskAgainMsMax = 1000;
 
 }  // namespace
 
-StepJoiner::StepJoiner(const Parts& parts) : parts_(parts) {}
+StepJoiner::StepJoiner(const Deps& deps) : deps_(deps) {}
 
 Step StepJoiner::Tell(Peer to, uint32_t vnode, const Turn& turn) {
-  SLOW_CHECK(parts_.stripes.OfVnode(vnode).mutex().IsHeld());
-  const uint64_t holder = parts_.stripes.OfVnode(vnode).grants().Of(vnode).holder;
-  const bool holds = holder == parts_.clock.actor();
-  if (!holds) parts_.primaries.OfVnode(vnode).WantGrantForReads(vnode, turn);
-  return {parts_.changes.StandingFor(to), holder, holds};
+  SLOW_CHECK(deps_.stripes.OfVnode(vnode).mutex().IsHeld());
+  const uint64_t holder = deps_.stripes.OfVnode(vnode).grants().Of(vnode).holder;
+  const bool holds = holder == deps_.clock.actor();
+  if (!holds) deps_.primaries.OfVnode(vnode).WantGrantForReads(vnode, turn);
+  return {deps_.changes.StandingFor(to), holder, holds};
 }
 
 // They are if all who vouch, and this node, have granted the vnode to its primary: then only the
 // primary's own writes can change them, or something that one of those nodes will tell.
 bool StepJoiner::Joins(uint32_t vnode, uint64_t step, std::span<const std::pair<Peer, Step>> told,
                        const Turn& turn) {
-  SLOW_CHECK(parts_.stripes.OfVnode(vnode).mutex().IsHeld());
+  SLOW_CHECK(deps_.stripes.OfVnode(vnode).mutex().IsHeld());
   const Peer primary = turn.view->PrimaryOf(vnode);
-  const uint64_t holder = parts_.stripes.OfVnode(vnode).grants().Of(vnode).holder;
-  bool granted = holder != 0 && (primary != kSelf || holder == parts_.clock.actor());
+  const uint64_t holder = deps_.stripes.OfVnode(vnode).grants().Of(vnode).holder;
+  bool granted = holder != 0 && (primary != kSelf || holder == deps_.clock.actor());
   absl::InlinedVector<std::pair<Peer, Standing>, 2> standings;
   for (Peer peer : turn.view->VouchersOf(vnode)) {
     const auto its = std::ranges::find(told, peer, &std::pair<Peer, Step>::first);
@@ -40,45 +40,45 @@ bool StepJoiner::Joins(uint32_t vnode, uint64_t step, std::span<const std::pair<
     standings.emplace_back(peer, its->second.standing);
     granted = granted && its->second.holder == holder && (peer != primary || its->second.holds);
   }
-  if (!granted) parts_.primaries.OfVnode(vnode).WantGrantForReads(vnode, turn);
-  if (!granted && !Sabotaged(parts_.settings.rules.validate_granted)) return false;
-  return parts_.generations.Join(vnode, turn.view->version(), standings) == step;
+  if (!granted) deps_.primaries.OfVnode(vnode).WantGrantForReads(vnode, turn);
+  if (!granted && !Sabotaged(deps_.settings.rules.validate_granted)) return false;
+  return deps_.generations.Join(vnode, turn.view->version(), standings) == step;
 }
 
 std::optional<uint64_t> StepJoiner::RootOf(uint32_t vnode, const Turn& turn) {
-  SLOW_CHECK(parts_.stripes.OfVnode(vnode).mutex().IsHeld());
-  return parts_.stripes.OfVnode(vnode).RootOf(turn.topology().SlotsOf(vnode));
+  SLOW_CHECK(deps_.stripes.OfVnode(vnode).mutex().IsHeld());
+  return deps_.stripes.OfVnode(vnode).RootOf(turn.topology().SlotsOf(vnode));
 }
 
 void StepJoiner::WantWhole(uint32_t vnode, const Turn& turn) {
-  SLOW_CHECK(parts_.stripes.OfVnode(vnode).mutex().IsHeld());
+  SLOW_CHECK(deps_.stripes.OfVnode(vnode).mutex().IsHeld());
   const PeerList& vouchers = turn.view->VouchersOf(vnode);
   const bool may_ask = vouchers.size() == 1 && turn.view->link_up(vouchers.front());
-  if (!may_ask || parts_.generations.IsWhole(vnode)) return;
+  if (!may_ask || deps_.generations.IsWhole(vnode)) return;
   Asked& asked = asked_[vnode];
   if (turn.now_ms < asked.again_ms) return;
   asked.again_ms = turn.now_ms + turn.view->round_trip_ms(vouchers.front()) +
                    std::min(++asked.times * kAskAgainStepMs, kAskAgainMsMax);
   // A write that this node has given up may still reach all others.
   const std::optional<uint64_t> root = RootOf(vnode, turn);
-  if (!root.has_value() || parts_.changes.HasAbandoned(vnode)) return;
+  if (!root.has_value() || deps_.changes.HasAbandoned(vnode)) return;
   asked.id = ++last_id_;
-  asked.step = parts_.generations.Of(vnode);
-  const uint64_t durable = parts_.stripes.OfVnode(vnode).store().durable();
-  const uint64_t below = std::min(parts_.clock.decided(durable).below,
-                                  parts_.generations.FinishedBelow(vouchers.front()));
-  parts_.generations.OnRootTaken(
-      vnode, asked.step, Sabotaged(parts_.settings.rules.settle_finished) ? UINT64_MAX : below);
+  asked.step = deps_.generations.Of(vnode);
+  const uint64_t durable = deps_.stripes.OfVnode(vnode).store().durable();
+  const uint64_t below = std::min(deps_.clock.decided(durable).below,
+                                  deps_.generations.FinishedBelow(vouchers.front()));
+  deps_.generations.OnRootTaken(
+      vnode, asked.step, Sabotaged(deps_.settings.rules.settle_finished) ? UINT64_MAX : below);
   turn.out->sends.push_back(
       {vouchers.front(), turn.loop, StepAsk{asked.id, vnode, *root, turn.view->epoch()}});
 }
 
 void StepJoiner::OnAsk(Peer from, LinkId link, const StepAsk& ask, const Turn& turn) {
   if (ask.vnode >= turn.topology().vnode_count()) return;
-  Stripe& stripe = parts_.stripes.OfVnode(ask.vnode);
+  Stripe& stripe = deps_.stripes.OfVnode(ask.vnode);
   std::lock_guard lock(stripe.mutex());
   StepTell tell{ask.id, ask.vnode};
-  if (RootOf(ask.vnode, turn) == ask.root || Sabotaged(parts_.settings.rules.validate_by_roots)) {
+  if (RootOf(ask.vnode, turn) == ask.root || Sabotaged(deps_.settings.rules.validate_by_roots)) {
     tell.step = Tell(from, ask.vnode, turn);
   }
   turn.out->answers.push_back({link, stripe.store().last_sequence(), tell});
@@ -88,10 +88,10 @@ void StepJoiner::OnTell(Peer from, const StepTell& tell, const Turn& turn) {
   const auto asked = asked_.find(tell.vnode);
   if (asked == asked_.end() || asked->second.id != tell.id || !tell.step.has_value()) return;
   if (tell.vnode >= turn.topology().vnode_count()) return;
-  std::lock_guard lock(parts_.stripes.OfVnode(tell.vnode).mutex());
+  std::lock_guard lock(deps_.stripes.OfVnode(tell.vnode).mutex());
   const std::pair<Peer, Step> told[] = {{from, *tell.step}};
   if (!Joins(tell.vnode, asked->second.step, told, turn)) return;
-  parts_.generations.JoinWhole(tell.vnode, asked->second.step);
+  deps_.generations.JoinWhole(tell.vnode, asked->second.step);
   asked->second.times = 0;
 }
 

@@ -26,7 +26,7 @@ namespace kindred {
 class StepJoiner {
  public:
   // All of them outlive it.
-  struct Parts {
+  struct Deps {
     const Settings& settings;
     Stripes& stripes;
     Primaries& primaries;
@@ -35,7 +35,7 @@ class StepJoiner {
     CacheGenerations& generations;
   };
 
-  explicit StepJoiner(const Parts& parts);
+  explicit StepJoiner(const Deps& deps);
 
   // What this node tells a replica that holds the same as it does.
   Step Tell(Peer to, uint32_t vnode, const Turn& turn);
@@ -59,7 +59,7 @@ class StepJoiner {
 
   std::optional<uint64_t> RootOf(uint32_t vnode, const Turn& turn);
 
-  const Parts parts_;
+  const Deps deps_;
   uint64_t last_id_ = 0;
   absl::flat_hash_map<uint32_t, Asked> asked_;  // by vnode
 };

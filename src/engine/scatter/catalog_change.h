@@ -6,12 +6,12 @@
 
 #include "request/request.h"
 #include "scatter/search_command.h"
-#include "scatter/search_parts.h"
+#include "scatter/search_deps.h"
 
 namespace kindred {
 
-// `parts` outlives the change.
-RosterChange ChangeOfCatalog(const SearchParts& parts, SearchCommand command, const Turn& turn);
+// `deps` outlives the change.
+RosterChange ChangeOfCatalog(const SearchDeps& deps, SearchCommand command, const Turn& turn);
 
 }  // namespace kindred
 

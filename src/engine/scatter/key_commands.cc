@@ -13,14 +13,14 @@ constexpr size_t kReplyBytesInTurnMax = size_t{1} << 20;
 
 }  // namespace
 
-void KeyCommands::Run(const SearchParts& parts, const Command& command,
-                      std::vector<std::string> keys, Then then, const Turn& turn) {
-  std::make_shared<KeyCommands>(parts, command, std::move(keys), std::move(then))->GoOn(turn);
+void KeyCommands::Run(const SearchDeps& deps, const Command& command, std::vector<std::string> keys,
+                      Then then, const Turn& turn) {
+  std::make_shared<KeyCommands>(deps, command, std::move(keys), std::move(then))->GoOn(turn);
 }
 
-KeyCommands::KeyCommands(const SearchParts& parts, const Command& command,
+KeyCommands::KeyCommands(const SearchDeps& deps, const Command& command,
                          std::vector<std::string> keys, Then then)
-    : parts_(parts), command_(command), keys_(std::move(keys)), then_(std::move(then)) {
+    : deps_(deps), command_(command), keys_(std::move(keys)), then_(std::move(then)) {
   result_.replies.resize(keys_.size());
 }
 
@@ -31,7 +31,7 @@ void KeyCommands::GoOn(const Turn& turn) {
   while (started_ < keys_.size() && started_ - ended_ < kCommandsInFlightMax && !result_.failure) {
     if (started_ == count_max || result_.bytes > bytes_max) {
       // An empty task comes back in a later turn, much sooner than a tick.
-      return parts_.waits.UntilComputed(
+      return deps_.waits.UntilComputed(
           [] {}, [self = shared_from_this()](const Turn& then) { self->GoOn(then); }, turn);
     }
     Start(started_++, turn);
@@ -51,16 +51,15 @@ void KeyCommands::Start(size_t index, const Turn& turn) {
                         .consistency = &quorum,
                         .deadline_ms = turn.DeadlineMs(turn.timeout_ms),
                         .connection = command_.connection};
-  if (auto result = parts_.own_copy.AnswerPart(request, turn))
-    return Add(index, *std::move(result));
+  if (auto result = deps_.own_copy.AnswerPart(request, turn)) return Add(index, *std::move(result));
   const auto hear = [self = shared_from_this(), index](JobResult&& result, const Turn& then) {
     if (self->then_ == nullptr) return;
     self->Add(index, std::move(result));
     if (!self->is_starting_) self->GoOn(then);
   };
   Job job = Job::Plain(request, turn.topology(), hear);
-  command_.row.kind == RowKind::kWrite ? parts_.router.Send(std::move(job), {}, turn)
-                                       : parts_.reader.Read(std::move(job), turn);
+  command_.row.kind == RowKind::kWrite ? deps_.router.Send(std::move(job), {}, turn)
+                                       : deps_.reader.Read(std::move(job), turn);
 }
 
 void KeyCommands::Add(size_t index, JobResult&& result) {

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "scatter/search_parts.h"
+#include "scatter/search_deps.h"
 
 namespace kindred {
 
@@ -33,12 +33,12 @@ class KeyCommands : public std::enable_shared_from_this<KeyCommands> {
   // Beyond that it fails.
   static constexpr size_t kBytesMax = size_t{512} << 20;
 
-  // `then` may run at once. `parts` outlives it.
-  static void Run(const SearchParts& parts, const Command& command, std::vector<std::string> keys,
+  // `then` may run at once. `deps` outlives it.
+  static void Run(const SearchDeps& deps, const Command& command, std::vector<std::string> keys,
                   Then then, const Turn& turn);
 
   // For Run.
-  KeyCommands(const SearchParts& parts, const Command& command, std::vector<std::string> keys,
+  KeyCommands(const SearchDeps& deps, const Command& command, std::vector<std::string> keys,
               Then then);
 
  private:
@@ -46,7 +46,7 @@ class KeyCommands : public std::enable_shared_from_this<KeyCommands> {
   void Start(size_t index, const Turn& turn);
   void Add(size_t index, JobResult&& result);
 
-  const SearchParts& parts_;
+  const SearchDeps& deps_;
   const Command command_;
   const std::vector<std::string> keys_;
   Then then_;  // null: it has ended

@@ -27,7 +27,7 @@ constexpr uint64_t kNewIndexMs = 500;
 
 PrimarySearch::PrimarySearch(const Deps& deps, SearchAsk ask,
                              std::shared_ptr<const search::Search> search, Then then)
-    : parts_(deps.parts),
+    : node_(deps.node),
       checks_(deps.checks),
       workers_(deps.workers),
       ask_(std::move(ask)),
@@ -36,7 +36,7 @@ PrimarySearch::PrimarySearch(const Deps& deps, SearchAsk ask,
 
 // When the index changes its format, the data in the former one is deleted.
 bool PrimarySearch::HasIndex() {
-  indexes_ = parts_.indexes.Current();
+  indexes_ = node_.indexes.Current();
   const auto before = std::exchange(index_, indexes_->catalogs[ask_.db].FindById(ask_.index));
   return index_ != nullptr && index_->revision == ask_.revision &&
          (before == nullptr || before->format == index_->format);
@@ -48,16 +48,16 @@ void PrimarySearch::Begin(const Turn& turn) {
   const bool are_valid =
       ask_.args.size() > 1 && !ask_.vnodes.empty() && ask_.vnodes.back() < vnodes &&
       std::ranges::adjacent_find(ask_.vnodes, std::greater_equal()) == ask_.vnodes.end();
-  if (!are_valid || !HasIndex() || !parts_.clock.knows_time() || turn.view->has_left())
+  if (!are_valid || !HasIndex() || !node_.clock.knows_time() || turn.view->has_left())
     return End(What::kAskAgain, {}, turn);
-  const IndexBuild build = parts_.indexes.BuildOf(index_->data_id());
+  const IndexBuild build = node_.indexes.BuildOf(index_->data_id());
   fraction_built_ = build.FractionOf(*index_);
   const bool is_new = turn.time_ms < MsOfTime(ask_.index) + kNewIndexMs;
   const bool needs_build = (is_new || !SameWord(ask_.args.front(), "ft.info")) &&
-                           !Sabotaged(parts_.settings.rules.await_build);
+                           !Sabotaged(node_.settings.rules.await_build);
   if (needs_build && !build.Answers(*index_, ask_.args)) return End(What::kBuilding, {}, turn);
-  tenure_ = TenureOf(parts_, ask_.vnodes, turn);
-  view_ = parts_.cluster.view();
+  tenure_ = TenureOf(node_, ask_.vnodes, turn);
+  view_ = node_.cluster.view();
   if (tenure_ == 0 || view_->epoch() != turn.view->epoch()) return End(What::kAskAgain, {}, turn);
   if (ask_.vnodes.size() < vnodes) {
     vnodes_.resize(vnodes);
@@ -83,7 +83,7 @@ void PrimarySearch::OnEvaluated(const Turn& turn) {
   using What = SearchTell::What;
   if (answer_.has_value()) {
     // The data of an index that was dropped meanwhile may have been missing.
-    if (!HasIndex() || TenureOf(parts_, ask_.vnodes, turn) != tenure_)
+    if (!HasIndex() || TenureOf(node_, ask_.vnodes, turn) != tenure_)
       return End(What::kAskAgain, {}, turn);
     if (!answer_->ok()) return End(What::kError, std::string(answer_->status().message()), turn);
     return End(What::kAnswer, **std::move(answer_), turn);
@@ -92,7 +92,7 @@ void PrimarySearch::OnEvaluated(const Turn& turn) {
   if (has_marked_) return Fetch(turn);
   if (turn.now_ms > checked_ms_ + kAwaitIndexerMs + turn.timeout_ms)
     return End(What::kBuilding, {}, turn);
-  parts_.waits.UntilTick([self = shared_from_this()](const Turn& then) { self->Evaluate(then); });
+  node_.waits.UntilTick([self = shared_from_this()](const Turn& then) { self->Evaluate(then); });
 }
 
 void PrimarySearch::Fetch(const Turn& turn) {
@@ -101,13 +101,13 @@ void PrimarySearch::Fetch(const Turn& turn) {
     self->fetched_ = std::move(result.replies);
     self->Evaluate(then);
   };
-  KeyCommands::Run(parts_, {DocumentRow(), ask_.db}, {to_fetch_.begin(), to_fetch_.end()}, go_on,
+  KeyCommands::Run(node_, {DocumentRow(), ask_.db}, {to_fetch_.begin(), to_fetch_.end()}, go_on,
                    turn);
 }
 
 // What shows here may not be durable yet.
 void PrimarySearch::End(SearchTell::What what, std::string bytes, const Turn& turn) {
-  const uint64_t after = what == SearchTell::What::kAnswer ? parts_.store.last_sequence() : 0;
+  const uint64_t after = what == SearchTell::What::kAnswer ? node_.store.last_sequence() : 0;
   then_({ask_.id, what, std::move(bytes)}, after, turn);
 }
 
@@ -133,7 +133,7 @@ void PrimarySearch::Run(SearchWorkers::Seat& seat) {
   Answer(seat);
   is_answering_ = false;
   if (seat.is_evicted()) return;
-  parts_.indexes.counters().direct_keys += direct_.size();
+  node_.indexes.counters().direct_keys += direct_.size();
   direct_ = {};
 }
 
@@ -148,25 +148,25 @@ bool PrimarySearch::IsWanted(std::string_view record_key) const {
 // A transaction is acknowledged before its shares show. One that shows meanwhile marks its keys, so
 // the step is read last.
 void PrimarySearch::CollectUndecided() {
-  for (uint32_t i = 0;
-       i < parts_.stripes.size() && !Sabotaged(parts_.settings.rules.read_undecided); ++i) {
-    Stripe& stripe = parts_.stripes[i];
+  for (uint32_t i = 0; i < node_.stripes.size() && !Sabotaged(node_.settings.rules.read_undecided);
+       ++i) {
+    Stripe& stripe = node_.stripes[i];
     std::lock_guard lock(stripe.mutex());
     if (stripe.undecided().empty()) continue;
     stripe.undecided().ForRange({}, {}, [this](const std::string& key, const auto&) {
       if (IsWanted(key)) to_fetch_.insert(key.substr(kRecordKeyPrefixBytes));
     });
   }
-  step_ = parts_.stripes.index_backlog().step;
+  step_ = node_.stripes.index_backlog().step;
 }
 
 bool PrimarySearch::ReadMarked() {
-  if (parts_.stripes.index_backlog().marked == 0 || Sabotaged(parts_.settings.rules.read_marked))
+  if (node_.stripes.index_backlog().marked == 0 || Sabotaged(node_.settings.rules.read_marked))
     return true;
   std::vector<std::string> keys;
-  for (uint32_t i = 0; i < parts_.stripes.size(); ++i) {
-    std::lock_guard lock(parts_.stripes[i].mutex());
-    parts_.stripes[i].stale().ForEachUpTo(*step_, [&](const std::string& key) {
+  for (uint32_t i = 0; i < node_.stripes.size(); ++i) {
+    std::lock_guard lock(node_.stripes[i].mutex());
+    node_.stripes[i].stale().ForEachUpTo(*step_, [&](const std::string& key) {
       if (keys.size() <= marked_max_ && IsWanted(key))
         keys.push_back(key.substr(kRecordKeyPrefixBytes));
     });
@@ -174,7 +174,7 @@ bool PrimarySearch::ReadMarked() {
   }
   std::ranges::sort(keys);
   keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
-  OwnDocuments own(parts_.stripes, parts_.calls.pages(), indexes_->catalogs, view_->topology(),
+  OwnDocuments own(node_.stripes, node_.calls.pages(), indexes_->catalogs, view_->topology(),
                    time_ms_);
   std::vector<search::KeyedDocument> documents;
   size_t bytes = 0;
@@ -203,7 +203,7 @@ void PrimarySearch::Answer(SearchWorkers::Seat& seat) {
     }
     search_ = *std::move(parsed);
   }
-  const Rules& rules = parts_.settings.rules;
+  const Rules& rules = node_.settings.rules;
   const Topology& topology = view_->topology();
   const auto accepts = [&](std::string_view key) {
     return vnodes_.empty() || vnodes_[topology.VnodeOf(topology.SlotOf(key))];
@@ -211,16 +211,16 @@ void PrimarySearch::Answer(SearchWorkers::Seat& seat) {
   const auto accepts_slot = [&](uint16_t slot) {
     return vnodes_.empty() || vnodes_[topology.VnodeOf(slot)];
   };
-  parts_.store.ReadColumn(Column::kSearch, [&](ColumnSnapshot& snapshot) {
+  node_.store.ReadColumn(Column::kSearch, [&](ColumnSnapshot& snapshot) {
     StoredIndexReader reader(snapshot);
     answer_ = search_->Answer(
         {.reader = reader,
-         .vectors = parts_.indexes.vectors(),
+         .vectors = node_.indexes.vectors(),
          .marked = direct_,
          .accepts = accepts,
          .now_ms = Sabotaged(rules.search_expiry) ? 0 : time_ms_,
-         .time_min = Sabotaged(rules.search_flushes) ? 0 : parts_.flushes.flushed(ask_.db) + 1,
-         .is_late = [&] { return is_late_ || parts_.indexes.is_stopped() || !seat.Spend(); },
+         .time_min = Sabotaged(rules.search_flushes) ? 0 : node_.flushes.flushed(ask_.db) + 1,
+         .is_late = [&] { return is_late_ || node_.indexes.is_stopped() || !seat.Spend(); },
          .fraction_built = fraction_built_,
          .accepts_slot = accepts_slot});
   });

@@ -31,7 +31,7 @@ class PrimarySearch : public std::enable_shared_from_this<PrimarySearch> {
  public:
   // All of them outlive it.
   struct Deps {
-    const SearchParts& parts;
+    const SearchDeps& node;
     VnodeChecks& checks;
     SearchWorkers& workers;
   };
@@ -62,7 +62,7 @@ class PrimarySearch : public std::enable_shared_from_this<PrimarySearch> {
   bool ReadMarked();  // false: there are too many
   void Answer(SearchWorkers::Seat& seat);
 
-  const SearchParts& parts_;
+  const SearchDeps& node_;
   VnodeChecks& checks_;
   SearchWorkers& workers_;
   const SearchAsk ask_;

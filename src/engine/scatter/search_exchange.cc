@@ -22,7 +22,7 @@ const SearchExchange::VnodesByPeer& SearchExchange::Primaries(const ClusterView&
     return primaries_;
   primaries_.clear();
   for (uint32_t vnode = 0; vnode < view.topology().vnode_count(); ++vnode)
-    primaries_[deps_.parts.router.PrimaryOf(vnode, view)].push_back(vnode);
+    primaries_[deps_.node.router.PrimaryOf(vnode, view)].push_back(vnode);
   return primaries_;
 }
 
@@ -32,14 +32,14 @@ void SearchExchange::Ask(Peer primary, SearchAsk ask, std::shared_ptr<const sear
   const Peer hop = turn.view->FirstHopTo(primary);
   if (!turn.view->link_up(hop)) return then({ask.id, SearchTell::What::kAskAgain}, 0, turn);
   const uint64_t ceiling_ms =
-      ask.timeout_ms + deps_.parts.settings.request_timeouts_max * turn.timeout_ms;
+      ask.timeout_ms + deps_.node.settings.request_timeouts_max * turn.timeout_ms;
   Asked& asked = asked_[ask.id] = {hop, std::move(then), turn.DeadlineMs(ceiling_ms),
                                    turn.view->refuses_writes(hop), nullptr};
   if (hop != kSelf) {
     ask.relay_to = hop == primary ? 0 : turn.view->NumberOf(primary);
     return turn.out->sends.push_back({hop, turn.loop, std::move(ask)});
   }
-  if (ask.vnodes.empty()) return End(TellOfCursor(deps_.parts.indexes, ask, turn), 0, turn);
+  if (ask.vnodes.empty()) return End(TellOfCursor(deps_.node.indexes, ask, turn), 0, turn);
   const auto end = [this](SearchTell&& tell, uint64_t after, const Turn& later) {
     End(std::move(tell), after, later);
   };
@@ -70,7 +70,7 @@ void SearchExchange::OnAsk(Peer from, LinkId link, SearchAsk&& ask, const Turn& 
       ask.relay_to == 0 ? kSelf : turn.view->PeerNumbered(ask.relay_to);
   if (!turn.view->IsMember(from) || !primary.has_value() || turn.view->IsRelayed(*primary))
     return answer({0, SearchTell::What::kAskAgain}, 0, turn);
-  ask.id = deps_.parts.ids.Next();
+  ask.id = deps_.node.ids.Next();
   Ask(*primary, std::move(ask), nullptr, answer, turn);
 }
 

@@ -73,14 +73,14 @@ SearchRun::~SearchRun() { CancelQuestions(); }
 void SearchRun::Begin(const Turn& turn) {
   if (begun_ms_ == 0) begun_ms_ = turn.now_ms;
   const SearchCommand& command = work_->command;
-  const auto index = deps_.parts.indexes.Current()->catalogs[command.db].Find(command.index_name());
+  const auto index = deps_.node.indexes.Current()->catalogs[command.db].Find(command.index_name());
   const absl::Status status =
-      index.ok() ? command.CheckAccess(deps_.parts.indexes, **index, on_keys_ != nullptr)
+      index.ok() ? command.CheckAccess(deps_.node.indexes, **index, on_keys_ != nullptr)
                  : index.status();
   if (!status.ok()) return End(RejectedFor(status), turn);
   work_->index = *index;
   work_->answers.clear();
-  const Rules& rules = deps_.parts.settings.rules;
+  const Rules& rules = deps_.node.settings.rules;
   work_->round = {HasRounds(turn) ? rounds_ : uint8_t{0}, !Sabotaged(rules.rank_fetched),
                   !Sabotaged(rules.fill_pages)};
   answer_bytes_ = document_bytes_ = 0;
@@ -115,7 +115,7 @@ void SearchRun::AskAll(const Turn& turn) {
     return Ask({{OwnerOfCursor(*turn.view, *cursor), {}}}, turn);
   if (work_->search->opens_cursor()) {
     const std::string unique =
-        fmt::format("{} {} {}", turn.time_ms, turn.loop, deps_.parts.ids.Next());
+        fmt::format("{} {} {}", turn.time_ms, turn.loop, deps_.node.ids.Next());
     work_->context.cursor_id = NewCursorId(*turn.view, Hash64(unique));
   }
   Ask(deps_.exchange.Primaries(*turn.view), turn);
@@ -125,7 +125,7 @@ void SearchRun::AskAll(const Turn& turn) {
 void SearchRun::Ask(const SearchExchange::VnodesByPeer& primaries, const Turn& turn) {
   std::vector<std::pair<Peer, SearchAsk>> asks;
   for (const auto& [peer, vnodes] : primaries) {
-    const uint64_t id = deps_.parts.ids.Next();
+    const uint64_t id = deps_.node.ids.Next();
     asked_[id] = vnodes;
     asks.emplace_back(
         peer, SearchAsk{id, work_->command.db, work_->index->id, work_->index->revision,
@@ -160,7 +160,7 @@ void SearchRun::OnTell(SearchTell&& tell, uint64_t after, const Turn& turn) {
     if (answer_bytes_ > kAnswersBytesMax)
       return End(JobResult::Rejected("ERR the search has more than 512 MiB of partial results"),
                  turn);
-  } else if (!Sabotaged(deps_.parts.settings.rules.search_all)) {
+  } else if (!Sabotaged(deps_.node.settings.rules.search_all)) {
     if (unanswered_.empty())
       again_ms_ = turn.now_ms + std::min((turn.now_ms - begun_ms_) / 4, kAskPrimaryAgainMsMax);
     unanswered_.insert(unanswered_.end(), asked.mapped().begin(), asked.mapped().end());
@@ -177,7 +177,7 @@ void SearchRun::OnTick(const Turn& turn) {
 void SearchRun::AskAgain(const Turn& turn) {
   std::ranges::sort(unanswered_);
   const auto index =
-      deps_.parts.indexes.Current()->catalogs[work_->command.db].FindById(work_->index->id);
+      deps_.node.indexes.Current()->catalogs[work_->command.db].FindById(work_->index->id);
   const bool has_joined = unanswered_.back() >= turn.topology().vnode_count();
   const bool is_downgraded = !work_->round.is_legacy() && !HasRounds(turn);
   if (index == nullptr || index->revision != work_->index->revision || has_joined ||
@@ -188,7 +188,7 @@ void SearchRun::AskAgain(const Turn& turn) {
   if (auto reason = ReasonToGiveUp(turn)) return End(*std::move(reason), turn);
   SearchExchange::VnodesByPeer primaries;
   for (uint32_t vnode : std::exchange(unanswered_, {}))
-    primaries[deps_.parts.router.PrimaryOf(vnode, *turn.view)].push_back(vnode);
+    primaries[deps_.node.router.PrimaryOf(vnode, *turn.view)].push_back(vnode);
   Ask(primaries, turn);
 }
 
@@ -196,7 +196,7 @@ void SearchRun::AskAgain(const Turn& turn) {
 std::optional<JobResult> SearchRun::ReasonToGiveUp(const Turn& turn) const {
   const ClusterView& view = *turn.view;
   const uint64_t timeout_ms = turn.timeout_ms + view.extra_timeout_ms();
-  const uint64_t since_ms = begun_ms_ + deps_.parts.timeout_extension.MoreMs(turn.now_ms);
+  const uint64_t since_ms = begun_ms_ + deps_.node.timeout_extension.MoreMs(turn.now_ms);
   if (turn.now_ms < since_ms + timeout_ms) return {};
   const int need = static_cast<int>(view.ReplicasOf(unanswered_.front()).Majority());
   for (uint32_t vnode : unanswered_) {
@@ -237,7 +237,7 @@ void SearchRun::Fetch(const Turn& turn) {
     self->Compute(&Work::Supply, self->answer_bytes_ + self->document_bytes_,
                   &SearchRun::MeetDemand, then);
   };
-  KeyCommands::Run(deps_.parts,
+  KeyCommands::Run(deps_.node,
                    {DocumentRow(), work_->command.db, work_->command.connection, document_bytes_},
                    std::move(work_->demand.keys), go_on, turn);
 }
@@ -245,7 +245,7 @@ void SearchRun::Fetch(const Turn& turn) {
 void SearchRun::Answer(const Turn& turn) {
   std::optional<search::Cursor>& cursor = work_->context.cursor;
   if (cursor) {
-    const absl::Status status = deps_.parts.indexes.cursors().Open(
+    const absl::Status status = deps_.node.indexes.cursors().Open(
         work_->index->id, work_->context.cursor_id, *std::move(cursor), turn.now_ms);
     if (!status.ok()) return End(RejectedFor(status), turn);
   }

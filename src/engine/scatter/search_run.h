@@ -25,7 +25,7 @@ class SearchRun : public std::enable_shared_from_this<SearchRun> {
  public:
   // All of them outlive it.
   struct Deps {
-    const SearchParts& parts;
+    const SearchDeps& node;
     SearchExchange& exchange;
     SearchWorkers& workers;
   };

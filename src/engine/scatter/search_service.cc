@@ -16,10 +16,10 @@ namespace {
 
 constexpr size_t kDeletedKeysAtOnce = 100'000;
 
-std::unique_ptr<Indexer> NewIndexer(const SearchParts& parts) {
-  return std::make_unique<Indexer>(Indexer::Deps{parts.settings.rules, parts.store, parts.stripes,
-                                                 parts.cluster, parts.disk, parts.calls.pages(),
-                                                 parts.pacer, parts.indexes, parts.waits});
+std::unique_ptr<Indexer> NewIndexer(const SearchDeps& deps) {
+  return std::make_unique<Indexer>(Indexer::Deps{deps.settings.rules, deps.store, deps.stripes,
+                                                 deps.cluster, deps.disk, deps.calls.pages(),
+                                                 deps.pacer, deps.indexes, deps.waits});
 }
 
 bool DeletesDocuments(const Request& request) {
@@ -40,27 +40,27 @@ void SweepCursors(Indexes& indexes, uint64_t now_ms) {
 
 }  // namespace
 
-SearchService::SearchService(const SearchParts& parts, uint32_t loop)
-    : parts_(parts),
-      indexer_(loop == 0 ? NewIndexer(parts_) : nullptr),
-      workers_(std::make_unique<SearchWorkers>(parts_.waits, parts_.indexes.counters(),
-                                               parts_.settings.loops)),
-      checks_(std::make_unique<VnodeChecks>(parts_)),
-      exchange_(
-          std::make_unique<SearchExchange>(PrimarySearch::Deps{parts_, *checks_, *workers_})) {}
+SearchService::SearchService(const SearchDeps& deps, uint32_t loop)
+    : deps_(deps),
+      indexer_(loop == 0 ? NewIndexer(deps_) : nullptr),
+      workers_(std::make_unique<SearchWorkers>(deps_.waits, deps_.indexes.counters(),
+                                               deps_.settings.loops)),
+      checks_(std::make_unique<VnodeChecks>(deps_)),
+      exchange_(std::make_unique<SearchExchange>(PrimarySearch::Deps{deps_, *checks_, *workers_})) {
+}
 
 SearchService::~SearchService() = default;
 
 uint64_t SearchService::Submit(const Request& request, const Turn& turn) {
   CHECK(request.args.size() > 1);
-  const uint64_t id = parts_.ids.Next();
+  const uint64_t id = deps_.ids.Next();
   SearchCommand command = SearchCommand::Of(request);
   if (DeletesDocuments(request)) {
     DropWithDocuments(id, command, turn);
   } else if ((request.row->flags & kFlagWrite) != 0) {
-    parts_.roster_changes.Submit(id, ChangeOfCatalog(parts_, std::move(command), turn), turn);
+    deps_.roster_changes.Submit(id, ChangeOfCatalog(deps_, std::move(command), turn), turn);
   } else {
-    const auto run = std::make_shared<SearchRun>(SearchRun::Deps{parts_, *exchange_, *workers_},
+    const auto run = std::make_shared<SearchRun>(SearchRun::Deps{deps_, *exchange_, *workers_},
                                                  std::move(command), ReplyTo(id));
     runs_[id] = run;
     run->Begin(turn);
@@ -77,7 +77,7 @@ void SearchService::DropWithDocuments(uint64_t id, const SearchCommand& drop, co
   const auto on_keys = [this, id, drop](std::vector<std::string> keys, const Turn& then) {
     Delete(id, drop, std::move(keys), then);
   };
-  const auto run = std::make_shared<SearchRun>(SearchRun::Deps{parts_, *exchange_, *workers_},
+  const auto run = std::make_shared<SearchRun>(SearchRun::Deps{deps_, *exchange_, *workers_},
                                                std::move(find), ReplyTo(id), on_keys);
   runs_[id] = run;
   run->Begin(turn);
@@ -89,9 +89,9 @@ void SearchService::Delete(uint64_t id, const SearchCommand& drop, std::vector<s
     if (runs_.erase(id) == 0) return;
     if (result.failure.has_value()) return ReplyTo(id)(*std::move(result.failure), then);
     if (result.replies.size() == kDeletedKeysAtOnce) return DropWithDocuments(id, drop, then);
-    parts_.roster_changes.Submit(id, ChangeOfCatalog(parts_, drop, then), then);
+    deps_.roster_changes.Submit(id, ChangeOfCatalog(deps_, drop, then), then);
   };
-  KeyCommands::Run(parts_, {*NodeCommands().Find("del"), drop.db, drop.connection}, std::move(keys),
+  KeyCommands::Run(deps_, {*NodeCommands().Find("del"), drop.db, drop.connection}, std::move(keys),
                    go_on, turn);
 }
 
@@ -114,7 +114,7 @@ void SearchService::OnTell(Peer from, SearchTell&& tell, const Turn& turn) {
 
 void SearchService::OnAsk(LinkId link, const StampAsk& ask, const Turn& turn) {
   if (ask.items.size() > turn.topology().vnode_count()) return;
-  Answered answered = TellStamps(parts_, ask, *turn.view);
+  Answered answered = TellStamps(deps_, ask, *turn.view);
   turn.out->answers.push_back({link, answered.after, std::move(answered.message)});
 }
 
@@ -141,7 +141,7 @@ void SearchService::OnLinkDown(Peer peer, const Turn& turn) {
 void SearchService::OnTick(const Turn& turn) {
   if (indexer_ != nullptr) {
     indexer_->OnTick(turn);
-    SweepCursors(parts_.indexes, turn.now_ms);
+    SweepCursors(deps_.indexes, turn.now_ms);
   }
   workers_->OnTick(turn);
   checks_->OnTick(turn);

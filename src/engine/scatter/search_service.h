@@ -13,7 +13,7 @@
 
 #include "message/repair_messages.h"
 #include "message/search_messages.h"
-#include "scatter/search_parts.h"
+#include "scatter/search_deps.h"
 
 namespace kindred {
 
@@ -26,7 +26,7 @@ struct SearchCommand;
 
 class SearchService {
  public:
-  SearchService(const SearchParts& parts, uint32_t loop);
+  SearchService(const SearchDeps& deps, uint32_t loop);
   ~SearchService();
 
   // The reply comes with the id that is returned, maybe within this turn. REQUIRES: the command has
@@ -50,7 +50,7 @@ class SearchService {
               const Turn& turn);
   Job::Then ReplyTo(uint64_t id);
 
-  const SearchParts parts_;
+  const SearchDeps deps_;
   const std::unique_ptr<Indexer> indexer_;  // null but on loop 0
   const std::unique_ptr<SearchWorkers> workers_;
   const std::unique_ptr<VnodeChecks> checks_;

@@ -34,11 +34,11 @@ bool IsUpToDate(const Record& own, const Record& read, uint64_t actor, uint64_t 
 
 }  // namespace
 
-SlotComparison::SlotComparison(const SearchParts& parts,
+SlotComparison::SlotComparison(const SearchDeps& deps,
                                std::shared_ptr<const Indexes::Snapshot> indexes, Peer peer,
                                const std::vector<uint16_t>& slots,
                                const std::vector<std::string>& keys)
-    : parts_(parts), indexes_(std::move(indexes)), peer_(peer), keys_(keys.begin(), keys.end()) {
+    : deps_(deps), indexes_(std::move(indexes)), peer_(peer), keys_(keys.begin(), keys.end()) {
   for (uint16_t slot : slots) {
     if (ranges_.empty() || ranges_.back().until != SlotStart(slot))
       ranges_.push_back({SlotStart(slot), {}});
@@ -65,11 +65,11 @@ void SlotComparison::GoOn(const Turn& turn) {
   const auto on_page = [weak = weak_from_this()](Page&& page, const Turn& then) {
     if (const auto self = weak.lock()) self->OnPage(page, then);
   };
-  parts_.waits.UntilScanned({.after = parts_.store.last_sequence(),
-                             .from = ranges_.front().from,
-                             .until = ranges_.front().until,
-                             .entries_max = kComparedPageEntries},
-                            on_page, turn);
+  deps_.waits.UntilScanned({.after = deps_.store.last_sequence(),
+                            .from = ranges_.front().from,
+                            .until = ranges_.front().until,
+                            .entries_max = kComparedPageEntries},
+                           on_page, turn);
 }
 
 void SlotComparison::OnPage(const Page& page, const Turn& turn) {
@@ -77,13 +77,13 @@ void SlotComparison::OnPage(const Page& page, const Turn& turn) {
   progress_ms_ = turn.now_ms;
   ours_.clear();
   for (const Entry& entry : page) {
-    const RecordHeader header = HeaderOfEntry(entry, parts_.flushes.flushed(DbOf(entry.key)));
+    const RecordHeader header = HeaderOfEntry(entry, deps_.flushes.flushed(DbOf(entry.key)));
     const Record& record = header.outline();
     if (!record.empty()) ours_.push_back({entry.key, HashOf(entry.key, record)});
   }
   const Range& range = ranges_.front();
   ask_ =
-      RangeAsk{parts_.ids.Next() | kIdBit, CutIntoRanges(range.from, ours_),
+      RangeAsk{deps_.ids.Next() | kIdBit, CutIntoRanges(range.from, ours_),
                page.next.empty() ? range.until : EndOfPage(ours_, page.next), turn.view->epoch()};
   turn.out->sends.push_back({peer_, turn.loop, *ask_});
 }
@@ -110,7 +110,7 @@ void SlotComparison::Read(const std::string& key, const Turn& turn) {
     const bool is_read = result.outcome == Outcome::kDone && RecordOfReply(result.reply, &read);
     is_read ? self->Verify(key, read, then) : self->ReadLater(key);
   };
-  parts_.reader.Read(std::move(job), turn);
+  deps_.reader.Read(std::move(job), turn);
 }
 
 void SlotComparison::Verify(const std::string& key, const Record& read, const Turn& turn) {
@@ -120,11 +120,11 @@ void SlotComparison::Verify(const std::string& key, const Record& read, const Tu
     };
   };
   {
-    Stripe& stripe = parts_.stripes.OfVnode(turn.view->VnodeOfRecordKey(key));
+    Stripe& stripe = deps_.stripes.OfVnode(turn.view->VnodeOfRecordKey(key));
     std::lock_guard lock(stripe.mutex());
-    const CachedRecord* entry = parts_.loader.FindOrDefer(stripe, key, later);
+    const CachedRecord* entry = deps_.loader.FindOrDefer(stripe, key, later);
     if (entry == nullptr) return;
-    if (!IsUpToDate(entry->record, read, parts_.clock.actor(), turn.time_ms)) return ReadLater(key);
+    if (!IsUpToDate(entry->record, read, deps_.clock.actor(), turn.time_ms)) return ReadLater(key);
   }
   CHECK(reading_ > 0);
   --reading_;
@@ -132,7 +132,7 @@ void SlotComparison::Verify(const std::string& key, const Record& read, const Tu
 }
 
 void SlotComparison::ReadLater(const std::string& key) {
-  parts_.waits.UntilTick([weak = weak_from_this(), key](const Turn& turn) {
+  deps_.waits.UntilTick([weak = weak_from_this(), key](const Turn& turn) {
     if (const auto self = weak.lock()) self->Read(key, turn);
   });
 }

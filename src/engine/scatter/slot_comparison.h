@@ -15,7 +15,7 @@
 
 #include "indexing/indexes.h"
 #include "repair/key_ranges.h"
-#include "scatter/search_parts.h"
+#include "scatter/search_deps.h"
 
 namespace kindred {
 
@@ -24,8 +24,8 @@ class SlotComparison : public std::enable_shared_from_this<SlotComparison> {
   // In the ids of its questions, and in none of anti-entropy's.
   static constexpr uint64_t kIdBit = uint64_t{1} << 63;
 
-  // `slots` are in order. `keys` are read in any case. `parts` outlives it.
-  SlotComparison(const SearchParts& parts, std::shared_ptr<const Indexes::Snapshot> indexes,
+  // `slots` are in order. `keys` are read in any case. `deps` outlives it.
+  SlotComparison(const SearchDeps& deps, std::shared_ptr<const Indexes::Snapshot> indexes,
                  Peer peer, const std::vector<uint16_t>& slots,
                  const std::vector<std::string>& keys);
 
@@ -50,7 +50,7 @@ class SlotComparison : public std::enable_shared_from_this<SlotComparison> {
   void Verify(const std::string& key, const Record& read, const Turn& turn);
   void ReadLater(const std::string& key);
 
-  const SearchParts& parts_;
+  const SearchDeps& deps_;
   const std::shared_ptr<const Indexes::Snapshot> indexes_;
   const Peer peer_;
   Waits::Then on_done_;

@@ -32,17 +32,16 @@ void AddContents(Stripe& stripe, const Topology& topology, StampTell::Item* item
 
 }  // namespace
 
-Answered TellStamps(const SearchParts& parts, const StampAsk& ask, const ClusterView& view) {
+Answered TellStamps(const SearchDeps& deps, const StampAsk& ask, const ClusterView& view) {
   SLOW_CHECK(Stripe::Mutex::IsNoneHeld());
-  StampTell tell{ask.id, {}, parts.flushes.flushed()};
+  StampTell tell{ask.id, {}, deps.flushes.flushed()};
   while (!tell.flushed.empty() && tell.flushed.back() == 0) tell.flushed.pop_back();
   for (const auto& [vnode, known] : ask.items) {
     if (vnode >= view.topology().vnode_count()) continue;
-    Stripe& stripe = parts.stripes.OfVnode(vnode);
+    Stripe& stripe = deps.stripes.OfVnode(vnode);
     std::lock_guard lock(stripe.mutex());
     const Grant& grant = stripe.grants().Of(vnode);
-    const uint64_t stamp =
-        StampOf({parts.changes.life(), grant.since, parts.generations.Of(vnode)});
+    const uint64_t stamp = StampOf({deps.changes.life(), grant.since, deps.generations.Of(vnode)});
     if (grant.holder != ask.actor) {
       tell.items.push_back({vnode});
     } else if (stamp != known) {
@@ -50,21 +49,21 @@ Answered TellStamps(const SearchParts& parts, const StampAsk& ask, const Cluster
     }
   }
   // A digest vouches for records, which a crash must not take back.
-  const uint64_t after = tell.items.empty() ? 0 : parts.store.last_sequence();
+  const uint64_t after = tell.items.empty() ? 0 : deps.store.last_sequence();
   return {std::move(tell), after};
 }
 
-uint64_t OwnStamp(const SearchParts& parts, uint32_t vnode, uint64_t definitions,
+uint64_t OwnStamp(const SearchDeps& deps, uint32_t vnode, uint64_t definitions,
                   const ClusterView& view) {
   SLOW_CHECK(Stripe::Mutex::IsNoneHeld());
-  Stripe& stripe = parts.stripes.OfVnode(vnode);
+  Stripe& stripe = deps.stripes.OfVnode(vnode);
   std::lock_guard lock(stripe.mutex());
   const Grant& grant = stripe.grants().Of(vnode);
   return StampOf({view.dealt_epoch(), grant.holder, grant.since, stripe.stale().withdrawals(),
-                  parts.generations.Of(vnode), definitions});
+                  deps.generations.Of(vnode), definitions});
 }
 
-uint64_t TenureOf(const SearchParts& parts, std::span<const uint32_t> vnodes, const Turn& turn) {
+uint64_t TenureOf(const SearchDeps& deps, std::span<const uint32_t> vnodes, const Turn& turn) {
   SLOW_CHECK(Stripe::Mutex::IsNoneHeld());
   uint64_t tenure = StampOf({turn.view->dealt_epoch()});
   if (turn.view->is_alone()) return tenure;
@@ -72,28 +71,28 @@ uint64_t TenureOf(const SearchParts& parts, std::span<const uint32_t> vnodes, co
   for (uint32_t vnode : vnodes) {
     if (!turn.view->IsReplica(vnode)) return 0;
     if (turn.view->ReplicasOf(vnode).size() == 1) continue;
-    Stripe& stripe = parts.stripes.OfVnode(vnode);
+    Stripe& stripe = deps.stripes.OfVnode(vnode);
     std::lock_guard lock(stripe.mutex());
     const Grant& grant = stripe.grants().Of(vnode);
     tenure = StampOf({tenure, grant.since, stripe.stale().withdrawals()});
-    if (grant.holder == parts.clock.actor()) continue;
+    if (grant.holder == deps.clock.actor()) continue;
     holds_all = false;
-    parts.primaries.OfVnode(vnode).WantGrantForReads(vnode, turn);
+    deps.primaries.OfVnode(vnode).WantGrantForReads(vnode, turn);
   }
   return holds_all ? tenure : 0;
 }
 
-void WantGrant(const SearchParts& parts, uint32_t vnode, const Turn& turn) {
+void WantGrant(const SearchDeps& deps, uint32_t vnode, const Turn& turn) {
   SLOW_CHECK(Stripe::Mutex::IsNoneHeld());
-  std::lock_guard lock(parts.stripes.OfVnode(vnode).mutex());
-  parts.primaries.OfVnode(vnode).WantGrantForReads(vnode, turn);
+  std::lock_guard lock(deps.stripes.OfVnode(vnode).mutex());
+  deps.primaries.OfVnode(vnode).WantGrantForReads(vnode, turn);
 }
 
-std::vector<uint16_t> DifferingSlots(const SearchParts& parts, const StampTell::Item& theirs,
+std::vector<uint16_t> DifferingSlots(const SearchDeps& deps, const StampTell::Item& theirs,
                                      const Topology& topology) {
   SLOW_CHECK(Stripe::Mutex::IsNoneHeld());
   const auto [first, last] = topology.SlotsOf(theirs.vnode);
-  Stripe& stripe = parts.stripes.OfVnode(theirs.vnode);
+  Stripe& stripe = deps.stripes.OfVnode(theirs.vnode);
   std::lock_guard lock(stripe.mutex());
   std::vector<uint16_t> differing;
   for (uint16_t slot = first; slot <= last; ++slot) {

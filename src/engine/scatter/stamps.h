@@ -12,28 +12,28 @@
 
 #include "message/search_messages.h"
 #include "replica/replica.h"
-#include "scatter/search_parts.h"
+#include "scatter/search_deps.h"
 
 namespace kindred {
 
 // A replica's answer to a primary.
-Answered TellStamps(const SearchParts& parts, const StampAsk& ask, const ClusterView& view);
+Answered TellStamps(const SearchDeps& deps, const StampAsk& ask, const ClusterView& view);
 
 // As a primary. It also changes when the store has had a record that never showed, which a
 // comparison may have taken for this node's, and with the `definitions`, as only indexed keys are
 // compared.
-uint64_t OwnStamp(const SearchParts& parts, uint32_t vnode, uint64_t definitions,
+uint64_t OwnStamp(const SearchDeps& deps, uint32_t vnode, uint64_t definitions,
                   const ClusterView& view);
 
 // One number for all these vnodes, which ignores generations. While it stays the same, this node
 // has shown no undecided write of another primary, and has given none of the vnodes away. If it is
 // 0, the grants that this node lacks have been asked for.
-uint64_t TenureOf(const SearchParts& parts, std::span<const uint32_t> vnodes, const Turn& turn);
+uint64_t TenureOf(const SearchDeps& deps, std::span<const uint32_t> vnodes, const Turn& turn);
 
-void WantGrant(const SearchParts& parts, uint32_t vnode, const Turn& turn);
+void WantGrant(const SearchDeps& deps, uint32_t vnode, const Turn& turn);
 
 // The slots whose digests differ from these, or are not known on both sides; in order.
-std::vector<uint16_t> DifferingSlots(const SearchParts& parts, const StampTell::Item& theirs,
+std::vector<uint16_t> DifferingSlots(const SearchDeps& deps, const StampTell::Item& theirs,
                                      const Topology& topology);
 
 }  // namespace kindred

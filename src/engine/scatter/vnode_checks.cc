@@ -31,17 +31,17 @@ void VnodeChecks::Begin(const Turn& turn) {
   CHECK(round_ == nullptr);
   round_ = std::make_unique<Round>();
   round_->waiting = std::exchange(waiting_, {});
-  round_->indexes = parts_.indexes.Current();
+  round_->indexes = deps_.indexes.Current();
   round_->epoch = turn.view->epoch();
   round_->progress_ms = turn.now_ms;
   round_->lacking = wanted_.size();
   round_->vnodes.reserve(wanted_.size());
   compared_.resize(turn.topology().vnode_count());
   for (uint32_t number : std::exchange(wanted_, {})) {
-    const uint64_t stamp = OwnStamp(parts_, number, round_->indexes->version, *turn.view);
+    const uint64_t stamp = OwnStamp(deps_, number, round_->indexes->version, *turn.view);
     Vnode& vnode = round_->vnodes.emplace_back(Vnode{number, stamp});
     Confirm(vnode, kSelf, turn);
-    if (!Sabotaged(parts_.settings.rules.confirm_stamps)) continue;
+    if (!Sabotaged(deps_.settings.rules.confirm_stamps)) continue;
     for (const Compared& each : compared_[number]) Confirm(vnode, each.peer, turn);
   }
   Ask(turn);
@@ -84,13 +84,13 @@ void VnodeChecks::Ask(const Turn& turn) {
   }
   for (auto& [peer, both] : asks) {
     auto& [ask, question] = both;
-    ask.id = parts_.ids.Next();
-    ask.actor = parts_.clock.actor();
+    ask.id = deps_.ids.Next();
+    ask.actor = deps_.clock.actor();
     ask.of_epoch = turn.view->dealt_epoch();
     question.peer = peer;
     round_->questions.emplace(ask.id, std::move(question));
     round_->hedge_ms =
-        std::max(round_->hedge_ms, turn.now_ms + parts_.timings.HedgeMs(peer, *turn.view));
+        std::max(round_->hedge_ms, turn.now_ms + deps_.timings.HedgeMs(peer, *turn.view));
     turn.out->sends.push_back({peer, turn.loop, std::move(ask)});
   }
 }
@@ -100,7 +100,7 @@ void VnodeChecks::OnTell(Peer from, StampTell&& tell, const Turn& turn) {
   const auto question = round_->questions.find(tell.id);
   if (question == round_->questions.end() || question->second.peer != from) return;
   for (size_t db = 0; db < tell.flushed.size(); ++db)
-    parts_.flushes.Learn(static_cast<uint8_t>(db), tell.flushed[db], turn);
+    deps_.flushes.Learn(static_cast<uint8_t>(db), tell.flushed[db], turn);
   auto item = tell.items.begin();
   for (Vnode* vnode : question->second.vnodes) {
     if (item != tell.items.end() && item->vnode == vnode->number) {
@@ -119,8 +119,8 @@ void VnodeChecks::OnChanged(Vnode& vnode, Peer peer, StampTell::Item&& item, con
   if (item.stamp == 0) return;
   std::erase_if(item.undecided,
                 [this](const std::string& key) { return !round_->indexes->prefixes.Cover(key); });
-  std::vector<uint16_t> slots = DifferingSlots(parts_, item, turn.topology());
-  if ((slots.empty() && item.undecided.empty()) || Sabotaged(parts_.settings.rules.compare_vnodes))
+  std::vector<uint16_t> slots = DifferingSlots(deps_, item, turn.topology());
+  if ((slots.empty() && item.undecided.empty()) || Sabotaged(deps_.settings.rules.compare_vnodes))
     return OnCompared(vnode, peer, item.stamp, turn);
   vnode.differences.push_back({peer, item.stamp, std::move(slots), std::move(item.undecided)});
 }
@@ -132,7 +132,7 @@ void VnodeChecks::OnCompared(Vnode& vnode, Peer peer, uint64_t stamp, const Turn
   };
   compared.erase(std::remove_if(compared.begin(), compared.end(), is_replaced), compared.end());
   compared.push_back({peer, vnode.stamp, stamp});
-  ++parts_.indexes.counters().compared_vnodes;
+  ++deps_.indexes.counters().compared_vnodes;
   Confirm(vnode, peer, turn);
 }
 
@@ -175,7 +175,7 @@ bool VnodeChecks::PlanComparisons(const Turn& turn) {
     }
     if (replicas.IsMajority(vnode.expected)) continue;
     is_enough = false;
-    if (vnode.is_refused) WantGrant(parts_, vnode.number, turn);
+    if (vnode.is_refused) WantGrant(deps_, vnode.number, turn);
   }
   return is_enough;
 }
@@ -188,7 +188,7 @@ void VnodeChecks::BeginComparisons(const Turn& turn) {
     const auto& [vnode, difference] = round_->to_compare.front();
     if (vnode->has_majority) continue;
     const auto comparison = std::make_shared<SlotComparison>(
-        parts_, round_->indexes, difference.peer, difference.slots, difference.keys);
+        deps_, round_->indexes, difference.peer, difference.slots, difference.keys);
     round_->comparisons.push_back(comparison);
     // The round owns the comparison, so it is still the same round then.
     const auto on_done = [this, its = vnode, stamp = difference.stamp,
@@ -223,8 +223,8 @@ void VnodeChecks::OnTick(const Turn& turn) {
   if (round_ == nullptr) return;
   for (const auto& each : round_->comparisons)
     round_->progress_ms = std::max(round_->progress_ms, each->progress_ms());
-  const uint64_t limit_ms = turn.timeout_ms + turn.view->extra_timeout_ms() +
-                            parts_.timeout_extension.MoreMs(turn.now_ms);
+  const uint64_t limit_ms =
+      turn.timeout_ms + turn.view->extra_timeout_ms() + deps_.timeout_extension.MoreMs(turn.now_ms);
   if (turn.now_ms > round_->progress_ms + limit_ms) return End(false, turn);
   std::erase_if(round_->questions, [&](const auto& each) {
     return turn.now_ms >= round_->hedge_ms && !turn.view->responds(each.second.peer);

@@ -31,7 +31,7 @@ class VnodeChecks {
  public:
   using Then = std::function<void(bool is_confirmed, const Turn&)>;
 
-  explicit VnodeChecks(const SearchParts& parts) : parts_(parts) {}
+  explicit VnodeChecks(const SearchDeps& deps) : deps_(deps) {}
 
   // `then` may run at once. REQUIRES: `vnodes` are in order
   void Check(std::span<const uint32_t> vnodes, Then then, const Turn& turn);
@@ -94,7 +94,7 @@ class VnodeChecks {
   bool IsOutdated(const Turn& turn) const { return round_->epoch != turn.view->epoch(); }
   void End(bool is_confirmed, const Turn& turn);
 
-  const SearchParts& parts_;
+  const SearchDeps& deps_;
   std::vector<absl::InlinedVector<Compared, 1>>
       compared_;  // by vnode; in the order in which they are asked
   std::unique_ptr<Round> round_;

@@ -110,8 +110,8 @@ class ClusterState {
   bool IsDisplaced(std::string_view record_key) const {
     return displaces_.load(std::memory_order_acquire) && IsDisplacedNow(record_key);
   }
-  // This node has all that it is to hold by this epoch (maintenance/filler.h). In the place of a
-  // lost disk it counts from now on.
+  // This node has all that it is to hold by this epoch (maintenance/bootstrapper.h). In the place
+  // of a lost disk it counts from now on.
   void EndFilling(uint64_t epoch);
   uint64_t filled_epoch() const { return filled_epoch_.load(std::memory_order_relaxed); }
   // It has nothing of vnodes that it does not hold by this epoch (maintenance/cleaner.h).

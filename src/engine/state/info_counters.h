@@ -37,7 +37,7 @@ class InfoCounters {
   // Members that were away, or that this node was away from, and that it has not compared with yet.
   void set_returned_peers(size_t n) { returned_peers_.store(n, std::memory_order_relaxed); }
   size_t returned_peers() const { return returned_peers_.load(std::memory_order_relaxed); }
-  // Keys that were taken over from other nodes (maintenance/filler.h).
+  // Keys that were taken over from other nodes (maintenance/bootstrapper.h).
   void NoteFilled(uint64_t keys, uint64_t bytes) {
     filled_keys_.fetch_add(keys, std::memory_order_relaxed);
     filled_bytes_.fetch_add(bytes, std::memory_order_relaxed);

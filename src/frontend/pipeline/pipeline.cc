@@ -128,7 +128,7 @@ Request Pipeline::CompoundOf(const Sent& sent) const {
   compound.watches = kept_.at(sent.ids.front()).watches;
   compound.multi = true;
   compound.is_segment = sent.ids.size() > 1;
-  compound.gives_way = sent.gives_way();
+  compound.no_wait = sent.no_wait();
   return compound;
 }
 

@@ -96,7 +96,7 @@ void Scheduler::OnEnded(uint64_t id) {
 }
 
 void Scheduler::OnRefused(const Segment& segment) {
-  if (segment.gives_way())
+  if (segment.no_wait())
     width_max_ = static_cast<double>(std::max(segment.width / 2, kNarrowWidthMax));
   for (const uint64_t id : segment.ids) {
     Command& command = *by_id_.at(id);

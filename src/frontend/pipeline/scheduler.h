@@ -40,7 +40,7 @@ class Scheduler {
     absl::InlinedVector<uint64_t, 1> ids;  // of commands, in their order; most often one
     size_t width = 0;
 
-    bool gives_way() const { return width > kNarrowWidthMax; }
+    bool no_wait() const { return width > kNarrowWidthMax; }
   };
 
   // `rules` outlives it.

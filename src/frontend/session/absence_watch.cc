@@ -4,8 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "request/fallback_nodes.h"
 #include "request/locate.h"
-#include "request/stand_ins.h"
 
 namespace kindred {
 
@@ -15,7 +15,7 @@ AbsenceWatch::AbsenceWatch(Shared& shared, const ClusterView& view, std::string_
       db_(db),
       began_ms_(now_ms),
       dealt_epoch_(view.dealt_epoch()),
-      were_all_asked_(StandIns::AreAllEligible(view)) {
+      were_all_asked_(FallbackNodes::AreAllEligible(view)) {
   std::string record_key;
   vnode_ = LocateKey(view.topology(), key, db, &record_key);
   is_replica_ = view.IsReplica(vnode_);
@@ -33,7 +33,7 @@ AbsenceWatch::~AbsenceWatch() {
 bool AbsenceWatch::MayHaveBeenPassedOver(uint64_t now_ms) const {
   if (now_ms < began_ms_ + shared_.settings().settle_rest_ms) return false;  // no round is so quick
   const auto view = shared_.cluster().view();
-  if (were_all_asked_ && StandIns::AreAllEligible(*view)) return false;
+  if (were_all_asked_ && FallbackNodes::AreAllEligible(*view)) return false;
   if (view->dealt_epoch() != dealt_epoch_) return true;
   const ReplicaSet& replicas = view->ReplicasOf(vnode_);
   return !replicas.Has(kSelf) && !shared_.contacts().HasKeptAny(replicas, began_ms_, now_ms);

@@ -1,8 +1,8 @@
 // Plans rebalancing: a node joins, leaves or changes its weight or zone, or the replication factor
 // changes. A *move* takes two epochs, like Raft's joint consensus. In the first, each vnode has its
-// old and its new replicas. The new ones are filled (maintenance/filler.h), and writes go to both
-// sets. A request needs a quorum of each set, so it intersects the quorums of the epochs before and
-// after. When all data has arrived, the second epoch keeps only the new replicas.
+// old and its new replicas. The new ones are filled (maintenance/bootstrapper.h), and writes go to
+// both sets. A request needs a quorum of each set, so it intersects the quorums of the epochs
+// before and after. When all data has arrived, the second epoch keeps only the new replicas.
 //
 // The target may change during a move. The old replicas stay until the second epoch.
 //

@@ -58,7 +58,7 @@ enum class Outcome : uint8_t {
   kUnknown = 2,  // it may still take effect
   // Nothing was done here, as another node may have done it; or as this one does not hold the key.
   kNotHere = 3,
-  kWants = 4,  // nothing was done: a script wants more (`reply`: ScriptWants::Encode)
+  kWants = 4,  // nothing was done: a script wants more (`reply`: MissingInputs::Encode)
 };
 // The answer to a Forward. 0.3.0 may tell failures this way, by text (routing/legacy_failures.h).
 struct Forwarded {

@@ -2,8 +2,8 @@
 // set when it begins, names that epoch in all its messages, and counts quorums only through the
 // set.
 //
-// A replica whose disk was lost does not *count* until it is filled (maintenance/filler.h). It
-// receives writes, but has no vote. Otherwise two majorities could intersect only in a node that
+// A replica whose disk was lost does not *count* until it is filled (maintenance/bootstrapper.h).
+// It receives writes, but has no vote. Otherwise two majorities could intersect only in a node that
 // has forgotten what it acknowledged.
 //
 // While data moves, a vnode has old and new replicas, and needs a quorum of each

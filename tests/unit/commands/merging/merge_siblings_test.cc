@@ -135,7 +135,7 @@ TEST_F(MergeSiblingsTest, OfTwoConcurrentValuesOfAFieldTheLaterStays) {
   EXPECT_EQ(Read(Merge(later, right), {"hget", "k", "milk"}), "4");
 }
 
-TEST_F(MergeSiblingsTest, AStandInsEditJoinsALargeSet) {
+TEST_F(MergeSiblingsTest, AFallbacksEditJoinsALargeSet) {
   pages_.bytes_of_page = 64;
   Record large;
   for (int i = 0; i < 100; ++i) large = Guarded(large, {"sadd", "k", std::to_string(i)});

@@ -80,7 +80,7 @@ TEST_F(InterpreterTest, AnEndlessScriptGivesUpItsLoop) {
        {"while true do end", "while true do pcall(function() while true do end end) end",
         "local c = coroutine.wrap(function() while true do end end) while true do pcall(c) end"}) {
     Eval(endless);
-    EXPECT_TRUE(wants_.time) << endless;
+    EXPECT_TRUE(missing_inputs_.time) << endless;
   }
   EXPECT_EQ(Eval("return 1").integer, 1);
 }

@@ -95,7 +95,7 @@ class LuaExtremesTest : public ScriptFixture {
   void Try(const std::string& function, std::string_view arguments) {
     const std::string script = fmt::format("pcall({}{}) return 1", function, arguments);
     const ReplyNode reply = Eval(script);
-    EXPECT_TRUE(wants_.time || reply.integer == 1) << script << ": " << reply.text;
+    EXPECT_TRUE(missing_inputs_.time || reply.integer == 1) << script << ": " << reply.text;
   }
 
   void ExpectNoTraceOf(const std::string& function) {

@@ -70,12 +70,12 @@ std::vector<std::string> EndlessScripts() {
 TEST_F(LuaLimitsTest, WorkInLibraryFunctionsLeavesTheLoop) {
   for (const std::string& script : EndlessScripts()) {
     Eval(script);
-    EXPECT_TRUE(wants_.time) << script;
+    EXPECT_TRUE(missing_inputs_.time) << script;
   }
   Eval("local t = {} for i = 1, 30000 do t[i] = -i end table.sort(t)");
-  EXPECT_TRUE(wants_.time);
+  EXPECT_TRUE(missing_inputs_.time);
   Eval("local s = 'x' for i = 1, 26 do s = s .. s end");
-  EXPECT_TRUE(wants_.time);
+  EXPECT_TRUE(missing_inputs_.time);
 }
 
 TEST_F(LuaLimitsTest, WorkInLibraryFunctionsCanBeKilled) {
@@ -102,9 +102,9 @@ TEST_F(LuaLimitsTest, SlowInstructionsAreNoticedByTheClock) {
     return now_us += 1000;
   });
   Eval(script, {}, {"a", "b"});
-  EXPECT_FALSE(wants_.time);
+  EXPECT_FALSE(missing_inputs_.time);
   Eval(script, {}, large);
-  EXPECT_TRUE(wants_.time);
+  EXPECT_TRUE(missing_inputs_.time);
 }
 
 TEST_F(LuaLimitsTest, IntegersDoNotOverflow) {

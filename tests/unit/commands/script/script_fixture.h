@@ -62,10 +62,10 @@ class ScriptFixture : public testing::Test {
       context.stop = stop_;
       context.queries = &queries;
       const std::string reply = RunOnce(call, &context);
-      wants_ = context.wants;
+      missing_inputs_ = context.missing_inputs;
       log_ = context.log;
-      if (wants_.empty() || wants_.time) return Parse(reply);
-      for (const ScriptWants::Key& key : context.wants.keys) {
+      if (missing_inputs_.empty() || missing_inputs_.time) return Parse(reply);
+      for (const MissingInputs::Key& key : context.missing_inputs.keys) {
         call.keys.push_back({names.emplace_back(key.name), key.db});
       }
       Answer(&queries);
@@ -86,7 +86,7 @@ class ScriptFixture : public testing::Test {
   uint64_t seed_ = 1;
   const std::atomic<bool>* stop_ = nullptr;
   int runs_ = 0;  // that the last script took
-  ScriptWants wants_;
+  MissingInputs missing_inputs_;
   std::vector<std::pair<int, std::string>> log_;
 
  private:
@@ -152,7 +152,7 @@ class ScriptFixture : public testing::Test {
     std::string reply;
     ReplyWriter writer(&reply, 2);
     RunCommand(ScriptRow(), words.args(), keys, call, writer);
-    if (!context->wants.empty()) return reply;
+    if (!context->missing_inputs.empty()) return reply;
     for (auto& [key, draft] : known) {
       if (!draft->changed()) continue;
       Record& record = records_[key];

@@ -63,13 +63,13 @@ TEST(KeyListing, JoinsRangesThatTouchOrOverlap) {
   EXPECT_TRUE(listing.is_complete());
 }
 
-TEST(ScriptWants, QueriesTravelAsPeerProtocol22ReadsThem) {
-  ScriptWants wants;
-  wants.queries = true;
+TEST(MissingInputs, QueriesTravelAsPeerProtocol22ReadsThem) {
+  MissingInputs missing_inputs;
+  missing_inputs.queries = true;
   // No keys; one question, DBSIZE of database 0; no source; time.
-  EXPECT_EQ(wants.Encode(), std::string("\0\0\1\1\6dbsize\0\0\1", 14));
-  ScriptWants read;
-  ASSERT_TRUE(ScriptWants::Decode(wants.Encode(), &read));
+  EXPECT_EQ(missing_inputs.Encode(), std::string("\0\0\1\1\6dbsize\0\0\1", 14));
+  MissingInputs read;
+  ASSERT_TRUE(MissingInputs::Decode(missing_inputs.Encode(), &read));
   EXPECT_TRUE(read.queries);
   EXPECT_FALSE(read.time);
 }

@@ -274,13 +274,13 @@ class PlausibleDrawer {
   }
 
   std::string DrawReply() {
-    ScriptWants wants;
-    wants.keys.push_back({"k", 200});
+    MissingInputs missing_inputs;
+    missing_inputs.keys.push_back({"k", 200});
     std::string record;
     ByteWriter out(&record);
     DrawRecord().Encode(out);
     return OneOf<std::string>({"", "nonsense", "+OK\r\n", ":1\r\n", "*-1\r\n", "*1\r\n+OK\r\n",
-                               "*2\r\n:1\r\n", "-ERR no\r\n", wants.Encode(),
+                               "*2\r\n:1\r\n", "-ERR no\r\n", missing_inputs.Encode(),
                                "$" + std::to_string(record.size()) + "\r\n" + record + "\r\n"});
   }
 

@@ -177,7 +177,7 @@ TEST_F(ThreeNodesGroups, OnlyWhoHasGrantedTheVnodeCountsForTheBaseOfOneKey) {
   EXPECT_EQ(Sent<Guarded>().size(), 2u);
 }
 
-TEST_F(ThreeNodesGroups, WhatNobodyTookIsRunAgain) {
+TEST_F(ThreeNodesGroups, ARejectedWriteIsRunAgain) {
   const auto sent = Write({"COPY", tag_ + "a", tag_ + "b"});
   ASSERT_EQ(sent.size(), 2u);
   EXPECT_EQ(sent[0].second.items.size(), 2u) << "replicas differ: written as it is";

@@ -1,7 +1,5 @@
 // Writes and reads of a key of whose three replicas two are away; the test plays the other four
 // nodes.
-#include "request/stand_ins.h"
-
 #include <gtest/gtest.h>
 
 #include <set>
@@ -9,6 +7,7 @@
 #include <vector>
 
 #include "repair/hint_delivery.h"
+#include "request/fallback_nodes.h"
 #include "request/locate.h"
 #include "store/keys.h"
 #include "tests/fixtures/node_fixture.h"
@@ -16,7 +15,7 @@
 namespace kindred {
 namespace {
 
-class StandInsTest : public NodeFixture {
+class FallbackNodesTest : public NodeFixture {
  protected:
   static constexpr uint64_t kGoneMs = 60;
 
@@ -61,7 +60,7 @@ class StandInsTest : public NodeFixture {
   PeerList away_, others_;
 };
 
-TEST_F(StandInsTest, OthersTakeAPlainWriteOnceTheReplicasHaveBeenAwayForAWhile) {
+TEST_F(FallbackNodesTest, OthersTakeAPlainWriteOnceTheReplicasHaveBeenAwayForAWhile) {
   TakeKey(true);
   LoseReplicas();
   std::string reply;
@@ -79,7 +78,7 @@ TEST_F(StandInsTest, OthersTakeAPlainWriteOnceTheReplicasHaveBeenAwayForAWhile) 
   EXPECT_EQ(RepliesIn(ServeDisk()), "+OK\r\n");
 }
 
-TEST_F(StandInsTest, WhatNeedsAMajorityIsRefused) {
+TEST_F(FallbackNodesTest, WhatNeedsAMajorityIsRefused) {
   TakeKey(true);
   LoseReplicas();
   Pass(kGoneMs + 1);
@@ -96,7 +95,7 @@ TEST_F(StandInsTest, WhatNeedsAMajorityIsRefused) {
   EXPECT_EQ(reply, refused);
 }
 
-TEST_F(StandInsTest, WithoutAnyReplicaAStandInWritesAndReadsAndDeliversLater) {
+TEST_F(FallbackNodesTest, WithoutAnyReplicaAFallbackWritesAndReadsAndDeliversLater) {
   TakeKey(false);
   LoseReplicas();
   Pass(kGoneMs + 1);
@@ -139,7 +138,7 @@ TEST_F(StandInsTest, WithoutAnyReplicaAStandInWritesAndReadsAndDeliversLater) {
   EXPECT_FALSE(kept_for());
 }
 
-TEST_F(StandInsTest, WhoHasAHintSaysSoBeforeTheKeyIsLetGoOf) {
+TEST_F(FallbackNodesTest, WhoHasAHintSaysSoBeforeTheKeyIsLetGoOf) {
   TakeKey(false);
   Version version;
   version.dot = {9, TimeOfMs(kStartMs)};
@@ -159,7 +158,7 @@ TEST_F(StandInsTest, WhoHasAHintSaysSoBeforeTheKeyIsLetGoOf) {
 }
 
 // Any one of them may have the write's only other copy.
-TEST_F(StandInsTest, AHintWhoseReplicaIsNoneAnyMoreIsForAllThatAre) {
+TEST_F(FallbackNodesTest, AHintWhoseReplicaIsNoneAnyMoreIsForAllThatAre) {
   TakeKey(false);
   Version version;
   version.dot = {9, TimeOfMs(now_ms_)};

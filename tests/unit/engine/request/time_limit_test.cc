@@ -12,7 +12,7 @@ class TimeLimitTest : public NodeFixture {
  protected:
   void SetUp() override { Start(3); }
 
-  uint64_t LimitOf(const Effort& work, uint64_t deadline_ms = 0) {
+  uint64_t LimitOf(const RequestCost& work, uint64_t deadline_ms = 0) {
     ExtendDeadline(&deadline_ms, {.view = &node_->view(), .timeout_ms = 100}, work);
     return deadline_ms;
   }

@@ -88,9 +88,9 @@ TEST_F(PipelineTest, ARefusalIsOnlyThatOfTheCommandThatGetsItAlone) {
 TEST_F(PipelineTest, ASegmentThatTakesTooLongIsSplit) {
   Add({"incr", tag_}, 4);
   ASSERT_EQ(Gone(), 4U);
-  ScriptWants wants;
-  wants.time = true;
-  Ran(wants.Encode(), Outcome::kWants);
+  MissingInputs missing_inputs;
+  missing_inputs.time = true;
+  Ran(missing_inputs.Encode(), Outcome::kWants);
   EXPECT_EQ(Gone(), 2U);
 }
 

@@ -143,7 +143,7 @@ TEST_F(SchedulerTest, AChainOverManySlotsIsOneSegment) {
   EXPECT_EQ(RunAll().size(), 1U);
   AddEach(50, {Set, Get});
   EXPECT_EQ(RunAll().size(), 1U);
-  EXPECT_TRUE(started_.front().gives_way());
+  EXPECT_TRUE(started_.front().no_wait());
 }
 
 TEST_F(SchedulerTest, IndependentCommandsBehindAChainStayOutOfItsSegment) {
@@ -161,7 +161,7 @@ TEST_F(SchedulerTest, OnABusyNodeOnlyTransactionsOnTheSameKeysJoin) {
   Footprint both = Multi(10);
   both.keys.push_back(Set(20).keys.front());
   EXPECT_EQ(RunAll(std::vector(16, both)).size(), 1U);
-  EXPECT_FALSE(started_.front().gives_way());
+  EXPECT_FALSE(started_.front().no_wait());
 }
 
 TEST_F(SchedulerTest, ARefusedSegmentRunsAgainInHalves) {
@@ -173,7 +173,7 @@ TEST_F(SchedulerTest, ARefusedSegmentRunsAgainInHalves) {
   EXPECT_EQ(RunAll(), (Rounds{"1", "2", "3+4"}));
 }
 
-TEST_F(SchedulerTest, AfterOneHasGivenWayTheNextAreNarrowerForAWhile) {
+TEST_F(SchedulerTest, AfterANoWaitAbortTheNextAreNarrowerForAWhile) {
   AddEach(100, {Multi});
   Start();
   scheduler_.OnRefused(started_.front());

@@ -1,6 +1,6 @@
 // What the Coordinator and its runs use of the node. All of it outlives them.
-#ifndef KINDRED_COORDINATOR_COORDINATOR_PARTS_H_
-#define KINDRED_COORDINATOR_COORDINATOR_PARTS_H_
+#ifndef KINDRED_COORDINATOR_COORDINATOR_DEPS_H_
+#define KINDRED_COORDINATOR_COORDINATOR_DEPS_H_
 
 #include "channels/channel_directory.h"
 #include "command/table.h"
@@ -40,7 +40,7 @@ class ContendedKeys;
 class GlobalLock;
 class GroupQueue;
 
-struct CoordinatorParts {
+struct CoordinatorDeps {
   const Settings& settings;
   const CommandTable& commands;
   Store& store;
@@ -80,4 +80,4 @@ struct CoordinatorParts {
 
 }  // namespace kindred
 
-#endif  // KINDRED_COORDINATOR_COORDINATOR_PARTS_H_
+#endif  // KINDRED_COORDINATOR_COORDINATOR_DEPS_H_

@@ -1,4 +1,4 @@
-#include "maintenance/filler.h"
+#include "maintenance/bootstrapper.h"
 
 #include <set>
 #include <string>
@@ -12,7 +12,7 @@ namespace kindred {
 namespace {
 
 // A node in the place of one whose disk was lost. The test is the two others.
-class FillerTest : public NodeFixture {
+class BootstrapperTest : public NodeFixture {
  protected:
   void StartInPlaceOfAnother() {
     Start(1);
@@ -84,7 +84,7 @@ class FillerTest : public NodeFixture {
   DigestTell::Promises promises_;
 };
 
-TEST_F(FillerTest, CountsWhenItHasComparedAllWithAllOthers) {
+TEST_F(BootstrapperTest, CountsWhenItHasComparedAllWithAllOthers) {
   StartInPlaceOfAnother();
   Pass(1000, {1});
   EXPECT_TRUE(IsFilling());
@@ -93,7 +93,7 @@ TEST_F(FillerTest, CountsWhenItHasComparedAllWithAllOthers) {
   EXPECT_EQ(Topology::Decode(shared_->cluster().view()->topology().Encode())->nodes().size(), 3u);
 }
 
-TEST_F(FillerTest, AComparisonThatWasCutOffIsMadeAgain) {
+TEST_F(BootstrapperTest, AComparisonThatWasCutOffIsMadeAgain) {
   StartInPlaceOfAnother();
   Pass(1000, {1});
   node_->OnLinkDown(2, now_ms_);
@@ -104,7 +104,7 @@ TEST_F(FillerTest, AComparisonThatWasCutOffIsMadeAgain) {
   EXPECT_FALSE(IsFilling());
 }
 
-TEST_F(FillerTest, TakesWhatOneOfThemHas) {
+TEST_F(BootstrapperTest, TakesWhatOneOfThemHas) {
   StartInPlaceOfAnother();
   const std::string key = KeyOf("k");
   Version version;
@@ -118,7 +118,7 @@ TEST_F(FillerTest, TakesWhatOneOfThemHas) {
   EXPECT_EQ(shared_->counters().filled_keys(), 1u);
 }
 
-TEST_F(FillerTest, KeepsToWhatTheOthersHavePromised) {
+TEST_F(BootstrapperTest, KeepsToWhatTheOthersHavePromised) {
   StartInPlaceOfAnother();
   promises_ = {77, TimeOfMs(now_ms_ + 500), TimeOfMs(now_ms_ - 500), {}, {}};
   Pass(1000, {1, 2});
@@ -129,7 +129,7 @@ TEST_F(FillerTest, KeepsToWhatTheOthersHavePromised) {
   EXPECT_FALSE(stripe.OnPrepare(0, 78, promises_.granted_until - 1, UINT64_MAX).granted);
 }
 
-TEST_F(FillerTest, AComparisonFromBeforeTheEpochDoesNotCount) {
+TEST_F(BootstrapperTest, AComparisonFromBeforeTheEpochDoesNotCount) {
   settings_.anti_entropy_ms = 600'000;
   settings_.suspect_after_ms = 600'000;
   Start(5);

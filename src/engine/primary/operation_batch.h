@@ -1,6 +1,7 @@
-// What a primary works on; private to primary*.cc.
-#ifndef KINDRED_PRIMARY_PRIMARY_WORK_H_
-#define KINDRED_PRIMARY_PRIMARY_WORK_H_
+// A write batch: the operations that a primary runs and replicates together; private to
+// primary*.cc.
+#ifndef KINDRED_PRIMARY_OPERATION_BATCH_H_
+#define KINDRED_PRIMARY_OPERATION_BATCH_H_
 
 #include <algorithm>
 #include <cstdint>
@@ -21,7 +22,7 @@ namespace kindred {
 // else is to have its keys (Commands::HoldsKeys). kAwaitsReplicas: until there is a majority
 // again, or others stand in for it; or until writes are paused no longer; or for a tick, as
 // nobody has taken many tries. kPaused: until readers have validated its keys.
-enum class WorkState : uint8_t {
+enum class BatchState : uint8_t {
   kGrant,
   kBase,
   kCheck,
@@ -36,17 +37,17 @@ enum class WorkState : uint8_t {
 
 using OperationQueues = KeyQueues<Operation, &Operation::entries>;
 
-struct PrimaryWork {
-  PrimaryWork(const Stripe& stripe, CachedRecords entries);
+struct OperationBatch {
+  OperationBatch(const Stripe& stripe, CachedRecords entries);
 
   uint64_t number = 0;           // as the holder of its keys
   uint64_t due_ms = UINT64_MAX;  // when a tick looks at it
   uint32_t vnode = 0;
   ReplicaSet replicas;  // of a local write: those of this site
   BaseRecords base;
-  Operations batch;
+  Operations operations;
 
-  WorkState state = WorkState::kGrant;
+  BatchState state = BatchState::kGrant;
   uint64_t round = 0;  // what answers have to name; 0: none is out
   uint64_t round_ms = 0;
   uint64_t asked_since = 0;  // of the grant under which the round began
@@ -68,14 +69,15 @@ struct PrimaryWork {
   std::string_view key() const { return base.entries().front()->key(); }
   // How many replicas have taken what is written.
   uint32_t got() const {
-    if (state == WorkState::kUnguarded) return unguarded->tally().total();
-    return state == WorkState::kWrite ? write->tally().total() : 0;
+    if (state == BatchState::kUnguarded) return unguarded->tally().total();
+    return state == BatchState::kWrite ? write->tally().total() : 0;
   }
   bool answered() const {
-    return std::all_of(batch.begin(), batch.end(), [](const auto& each) { return each->answered; });
+    return std::all_of(operations.begin(), operations.end(),
+                       [](const auto& each) { return each->answered; });
   }
 };
 
 }  // namespace kindred
 
-#endif  // KINDRED_PRIMARY_PRIMARY_WORK_H_
+#endif  // KINDRED_PRIMARY_OPERATION_BATCH_H_

@@ -16,8 +16,8 @@
 // a crash the filling restarts, and skips the data that has arrived.
 //
 // Owned by loop 0's Healer.
-#ifndef KINDRED_MAINTENANCE_FILLER_H_
-#define KINDRED_MAINTENANCE_FILLER_H_
+#ifndef KINDRED_MAINTENANCE_BOOTSTRAPPER_H_
+#define KINDRED_MAINTENANCE_BOOTSTRAPPER_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -35,7 +35,7 @@
 
 namespace kindred {
 
-class Filler {
+class Bootstrapper {
  public:
   // All of them outlive it.
   struct Deps {
@@ -43,7 +43,7 @@ class Filler {
     Store& store;
     ClusterState& cluster;
   };
-  explicit Filler(const Deps& deps);
+  explicit Bootstrapper(const Deps& deps);
 
   // The walk with the peer has come to its end; keys that it has found may still be on their way.
   void OnCompared(Peer peer);
@@ -71,4 +71,4 @@ class Filler {
 
 }  // namespace kindred
 
-#endif  // KINDRED_MAINTENANCE_FILLER_H_
+#endif  // KINDRED_MAINTENANCE_BOOTSTRAPPER_H_

@@ -1,4 +1,4 @@
-#include "maintenance/filler.h"
+#include "maintenance/bootstrapper.h"
 
 #include <algorithm>
 #include <vector>
@@ -6,18 +6,18 @@
 namespace kindred {
 namespace {
 
-constexpr uint64_t kFillerAgainMs = 50;
+constexpr uint64_t kBootstrapRetryMs = 50;
 
 }  // namespace
 
-Filler::Filler(const Deps& deps) : deps_(deps) {}
+Bootstrapper::Bootstrapper(const Deps& deps) : deps_(deps) {}
 
-void Filler::ReadAgain(const std::string& key, uint64_t now_ms) {
+void Bootstrapper::ReadAgain(const std::string& key, uint64_t now_ms) {
   // Each further walk finds it again.
-  if (waiting_.insert(key).second) again_.emplace_back(now_ms + kFillerAgainMs, key);
+  if (waiting_.insert(key).second) again_.emplace_back(now_ms + kBootstrapRetryMs, key);
 }
 
-void Filler::TakeDue(uint64_t now_ms, std::deque<std::string>* keys) {
+void Bootstrapper::TakeDue(uint64_t now_ms, std::deque<std::string>* keys) {
   while (!again_.empty() && now_ms >= again_.front().first) {
     waiting_.erase(again_.front().second);
     keys->push_back(std::move(again_.front().second));
@@ -25,7 +25,7 @@ void Filler::TakeDue(uint64_t now_ms, std::deque<std::string>* keys) {
   }
 }
 
-void Filler::OnTick(AntiEntropy& anti_entropy, bool is_idle, const Turn& turn) {
+void Bootstrapper::OnTick(AntiEntropy& anti_entropy, bool is_idle, const Turn& turn) {
   const Rules& rules = deps_.settings.rules;
   if (Sabotaged(turn.view->topology().is_moving() ? rules.fill_moved : rules.fill_first))
     return deps_.cluster.EndFilling(turn.view->epoch());
@@ -54,7 +54,7 @@ void Filler::OnTick(AntiEntropy& anti_entropy, bool is_idle, const Turn& turn) {
 
 // What a majority has acknowledged, with this node's earlier life or without this node, one of
 // those has that it was filled from.
-bool Filler::HasEnough(const ClusterView& view) const {
+bool Bootstrapper::HasEnough(const ClusterView& view) const {
   std::vector<Peer> sources(filled_from_.begin(), filled_from_.end());
   sources.push_back(kSelf);
   for (uint32_t vnode = 0; vnode < view.topology().vnode_count(); ++vnode) {
@@ -64,8 +64,8 @@ bool Filler::HasEnough(const ClusterView& view) const {
   return true;
 }
 
-void Filler::OnCompared(Peer peer) { compared_.insert(peer); }
+void Bootstrapper::OnCompared(Peer peer) { compared_.insert(peer); }
 
-void Filler::OnLinkDown(Peer peer) { compared_.erase(peer); }
+void Bootstrapper::OnLinkDown(Peer peer) { compared_.erase(peer); }
 
 }  // namespace kindred

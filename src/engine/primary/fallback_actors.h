@@ -3,8 +3,8 @@
 // actor, unless it still has its last edit of the key.
 //
 // Part of a Primary, under its lock.
-#ifndef KINDRED_PRIMARY_STAND_IN_ACTORS_H_
-#define KINDRED_PRIMARY_STAND_IN_ACTORS_H_
+#ifndef KINDRED_PRIMARY_FALLBACK_ACTORS_H_
+#define KINDRED_PRIMARY_FALLBACK_ACTORS_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -16,7 +16,7 @@
 
 namespace kindred {
 
-class StandInActors {
+class FallbackActors {
  public:
   // `own` has just been named by this node, which keeps `kept` of the key.
   Dot Rename(const Dot& own, const std::string& record_key, const Context& kept);
@@ -29,4 +29,4 @@ class StandInActors {
 
 }  // namespace kindred
 
-#endif  // KINDRED_PRIMARY_STAND_IN_ACTORS_H_
+#endif  // KINDRED_PRIMARY_FALLBACK_ACTORS_H_

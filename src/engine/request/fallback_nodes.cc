@@ -1,4 +1,4 @@
-#include "request/stand_ins.h"
+#include "request/fallback_nodes.h"
 
 #include <algorithm>
 #include <iterator>
@@ -11,7 +11,7 @@ namespace {
 constexpr size_t kAskedMax = 8;               // for their hints
 constexpr uint32_t kFollowingVnodesMax = 64;  // then stand-ins are taken in the order of their ids
 
-bool IsZoneIsolated(const ClusterView& view, uint32_t vnode, const StandIns& with) {
+bool IsZoneIsolated(const ClusterView& view, uint32_t vnode, const FallbackNodes& with) {
   std::set<std::string_view> zones;
   for (uint16_t node : view.topology().ReplicasOf(vnode))
     zones.insert(view.topology().nodes()[node].zone);
@@ -23,7 +23,7 @@ bool IsZoneIsolated(const ClusterView& view, uint32_t vnode, const StandIns& wit
 }  // namespace
 
 // The beginning of Topology::PreferenceList, whose rest takes long to find.
-PeerList StandIns::Eligible(const ClusterView& view, uint32_t vnode) {
+PeerList FallbackNodes::Eligible(const ClusterView& view, uint32_t vnode) {
   const Topology& topology = view.topology();
   const ReplicaSet& replicas = view.ReplicasOf(vnode);
   PeerList eligible;
@@ -47,8 +47,9 @@ PeerList StandIns::Eligible(const ClusterView& view, uint32_t vnode) {
   return eligible;
 }
 
-StandIns StandIns::Of(const ClusterView& view, uint32_t vnode, bool writes, const Rules& rules) {
-  StandIns all;
+FallbackNodes FallbackNodes::Of(const ClusterView& view, uint32_t vnode, bool writes,
+                                const Rules& rules) {
+  FallbackNodes all;
   const ReplicaSet& replicas = view.ReplicasOf(vnode);
   PeerList may_be_back;
   for (Peer peer : replicas) {
@@ -62,10 +63,10 @@ StandIns StandIns::Of(const ClusterView& view, uint32_t vnode, bool writes, cons
   const PeerList eligible = Eligible(view, vnode);
   const auto add = [&](Peer peer) {
     if (writes && !eligible.Has(peer) && !Sabotaged(rules.fixed_stand_ins)) return;
-    const bool may_stand_in = peer == kSelf || (view.alive(peer) && view.link_up(peer));
+    const bool may_be_fallback = peer == kSelf || (view.alive(peer) && view.link_up(peer));
     const bool is_fit = !replicas.Has(peer) && !view.IsFilling(peer) &&
                         !(writes && (view.refuses_writes(peer) || view.IsLeaving(peer)));
-    if (may_stand_in && is_fit && all.others.size() < others_max && !all.others.Has(peer)) {
+    if (may_be_fallback && is_fit && all.others.size() < others_max && !all.others.Has(peer)) {
       all.others.push_back(peer);
     }
   };

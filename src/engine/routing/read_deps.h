@@ -1,6 +1,6 @@
 // What the KeyReader and its reads use of the node. All of it outlives them.
-#ifndef KINDRED_ROUTING_READ_PARTS_H_
-#define KINDRED_ROUTING_READ_PARTS_H_
+#ifndef KINDRED_ROUTING_READ_DEPS_H_
+#define KINDRED_ROUTING_READ_DEPS_H_
 
 #include "loop/job_ids.h"
 #include "loop/peer_timings.h"
@@ -23,7 +23,7 @@
 
 namespace kindred {
 
-struct ReadParts {
+struct ReadDeps {
   const Settings& settings;
   Store& store;
   Stripes& stripes;
@@ -47,4 +47,4 @@ struct ReadParts {
 
 }  // namespace kindred
 
-#endif  // KINDRED_ROUTING_READ_PARTS_H_
+#endif  // KINDRED_ROUTING_READ_DEPS_H_

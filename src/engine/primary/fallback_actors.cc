@@ -1,8 +1,8 @@
-#include "primary/stand_in_actors.h"
+#include "primary/fallback_actors.h"
 
 namespace kindred {
 
-Dot StandInActors::Rename(const Dot& own, const std::string& record_key, const Context& kept) {
+Dot FallbackActors::Rename(const Dot& own, const std::string& record_key, const Context& kept) {
   if (last_.size() >= kKeysMax) last_.clear();
   Dot& last = last_[record_key];
   // The upper half names the node.

@@ -9,8 +9,8 @@
 // (maintenance/hint_holders.h). And one zone of three is no quorum: the other two may replace it.
 //
 // A plain value.
-#ifndef KINDRED_REQUEST_STAND_INS_H_
-#define KINDRED_REQUEST_STAND_INS_H_
+#ifndef KINDRED_REQUEST_FALLBACK_NODES_H_
+#define KINDRED_REQUEST_FALLBACK_NODES_H_
 
 #include <cstdint>
 
@@ -19,7 +19,7 @@
 
 namespace kindred {
 
-struct StandIns {
+struct FallbackNodes {
   PeerList replicas;        // that can be reached, and count
   PeerList away;            // that cannot
   PeerList others;          // the stand-ins; this node first, if it is one
@@ -27,7 +27,7 @@ struct StandIns {
 
   // For a write these are as many as are away at most, and whose disk takes it; for a read all that
   // may keep something.
-  static StandIns Of(const ClusterView& view, uint32_t vnode, bool writes, const Rules& rules);
+  static FallbackNodes Of(const ClusterView& view, uint32_t vnode, bool writes, const Rules& rules);
   // The nodes that may take the vnode's hints in this epoch, up or not: a majority's worth.
   static PeerList Eligible(const ClusterView& view, uint32_t vnode);
   // The cluster is so small that each node is a replica or a stand-in of every vnode.
@@ -40,4 +40,4 @@ struct StandIns {
 
 }  // namespace kindred
 
-#endif  // KINDRED_REQUEST_STAND_INS_H_
+#endif  // KINDRED_REQUEST_FALLBACK_NODES_H_

@@ -1,6 +1,6 @@
-// What a primary and the objects of its works use of the node. All of it outlives them.
-#ifndef KINDRED_PRIMARY_PRIMARY_PARTS_H_
-#define KINDRED_PRIMARY_PRIMARY_PARTS_H_
+// What a primary and the objects of its batches use of the node. All of it outlives them.
+#ifndef KINDRED_PRIMARY_PRIMARY_DEPS_H_
+#define KINDRED_PRIMARY_PRIMARY_DEPS_H_
 
 #include "channels/channel_directory.h"
 #include "replica/changes.h"
@@ -23,7 +23,7 @@
 
 namespace kindred {
 
-struct PrimaryParts {
+struct PrimaryDeps {
   const Settings& settings;
   Store& store;
   Stripes& stripes;
@@ -46,4 +46,4 @@ struct PrimaryParts {
 
 }  // namespace kindred
 
-#endif  // KINDRED_PRIMARY_PRIMARY_PARTS_H_
+#endif  // KINDRED_PRIMARY_PRIMARY_DEPS_H_

@@ -12,8 +12,8 @@
 // end.
 //
 // Kept alive by what it waits for; of one loop.
-#ifndef KINDRED_COORDINATOR_GROUP_RUN_H_
-#define KINDRED_COORDINATOR_GROUP_RUN_H_
+#ifndef KINDRED_COORDINATOR_COMPOUND_EXECUTOR_H_
+#define KINDRED_COORDINATOR_COMPOUND_EXECUTOR_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -24,21 +24,21 @@
 #include <utility>
 #include <vector>
 
-#include "coordinator/coordinator_parts.h"
+#include "coordinator/coordinator_deps.h"
 #include "coordinator/group_job.h"
 #include "request/job.h"
 
 namespace kindred {
 
-class GroupRun : public std::enable_shared_from_this<GroupRun> {
+class CompoundExecutor : public std::enable_shared_from_this<CompoundExecutor> {
  public:
-  GroupRun(const CoordinatorParts& parts, Job job);
+  CompoundExecutor(const CoordinatorDeps& deps, Job job);
 
   // See Job.
   void set_is_abandoned(std::function<bool()> is_abandoned) {
     is_abandoned_ = std::move(is_abandoned);
   }
-  void set_gives_way(bool gives_way) { needs_->gives_way = gives_way; }
+  void set_no_wait(bool no_wait) { needs_->no_wait = no_wait; }
 
   void Run(const Turn& turn);
   // Whether or not its keys have one primary.
@@ -55,13 +55,13 @@ class GroupRun : public std::enable_shared_from_this<GroupRun> {
   void OnLockLapsed(const Turn& turn);
   void Discover(const Turn& turn);
   // These two return an error, or nothing.
-  std::string_view AddKeys(std::span<const ScriptWants::Key> keys);
+  std::string_view AddKeys(std::span<const MissingInputs::Key> keys);
   std::string_view AddSource(size_t command, const Turn& turn);
   size_t keys() const { return job_.commands->keys.size() + needs_->keys.size(); }
   void Refuse(std::string_view error, const Turn& turn);
   void End(JobResult&& result, const Turn& turn);
 
-  const CoordinatorParts& parts_;
+  const CoordinatorDeps& deps_;
   Job job_;
   std::function<bool()> is_abandoned_;
   const std::shared_ptr<ScriptNeeds> needs_ = std::make_shared<ScriptNeeds>();
@@ -74,4 +74,4 @@ class GroupRun : public std::enable_shared_from_this<GroupRun> {
 
 }  // namespace kindred
 
-#endif  // KINDRED_COORDINATOR_GROUP_RUN_H_
+#endif  // KINDRED_COORDINATOR_COMPOUND_EXECUTOR_H_

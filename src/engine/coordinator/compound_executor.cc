@@ -1,4 +1,4 @@
-#include "coordinator/group_run.h"
+#include "coordinator/compound_executor.h"
 
 #include <algorithm>
 #include <deque>
@@ -40,7 +40,7 @@ GroupQueue::Locks LocksOf(const Job& group, const Rules& rules) {
   if (group.needs->is_slow || (IsLarge(group) && Sabotaged(rules.queue_large))) return locks;
   for (std::string_view key : group.commands->keys)
     locks.push_back(Hash64(key.substr(kRecordKeyPrefixBytes), FlaggedDbOf(key)));
-  for (const ScriptWants::Key& key : group.needs->keys) locks.push_back(Hash64(key.name, key.db));
+  for (const MissingInputs::Key& key : group.needs->keys) locks.push_back(Hash64(key.name, key.db));
   return locks;
 }
 
@@ -71,12 +71,13 @@ std::shared_ptr<const Commands> WithCalls(
 
 }  // namespace
 
-GroupRun::GroupRun(const CoordinatorParts& parts, Job job) : parts_(parts), job_(std::move(job)) {
-  needs_->choices.seed = parts.ids.Next() ^ parts.clock.actor();
+CompoundExecutor::CompoundExecutor(const CoordinatorDeps& deps, Job job)
+    : deps_(deps), job_(std::move(job)) {
+  needs_->choices.seed = deps.ids.Next() ^ deps.clock.actor();
   needs_->is_long = job_.commands->list.size() > kCommandsOnLoopMax;
 }
 
-void GroupRun::Run(const Turn& turn) {
+void CompoundExecutor::Run(const Turn& turn) {
   const bool may_have_primary =
       job_.commands->list.size() <= kCommandsOnLoopMax && !needs_->is_slow &&
       needs_->queries == nullptr &&
@@ -86,46 +87,47 @@ void GroupRun::Run(const Turn& turn) {
   Job attempt = Attempt();
   if (!needs_->keys.empty()) {
     attempt.commands = WithCalls(*job_.commands, turn.topology(), [this](size_t, ScriptCall& call) {
-      for (const ScriptWants::Key& key : needs_->keys) {
+      for (const MissingInputs::Key& key : needs_->keys) {
         if (!IsPageDb(key.db)) call.keys.push_back({key.name, key.db});
       }
     });
   }
-  parts_.router.Send(std::move(attempt), {}, turn);
+  deps_.router.Send(std::move(attempt), {}, turn);
 }
 
-bool GroupRun::HasOneVnode(const Turn& turn) const {
+bool CompoundExecutor::HasOneVnode(const Turn& turn) const {
   const auto& declared = job_.commands->keys;
   if (needs_->keys.empty()) return turn.view->CommonVnode(declared).has_value();
   const Job group = WithNeeds(job_.Part(job_.commands, nullptr), needs_);
   return turn.view->CommonVnode(GroupKeys({&group, 1}, turn.topology()).record_keys()).has_value();
 }
 
-void GroupRun::RunHere(const Turn& turn) {
+void CompoundExecutor::RunHere(const Turn& turn) {
   Job group = WithNeeds(Attempt(), needs_);
   group.is_abandoned = is_abandoned_;
   group.client_loop = turn.loop;
   group.consistency.strict = true;  // what it reads it writes with a guard
   if (turn.view->is_alone())
-    return std::make_shared<LockedRun>(parts_, std::move(group), turn)->Run(turn);
-  GroupQueue::Locks locks = LocksOf(group, parts_.settings.rules);
-  parts_.transactions.Add(std::move(group), std::move(locks), turn);
+    return std::make_shared<LockedRun>(deps_, std::move(group), turn)->Run(turn);
+  GroupQueue::Locks locks = LocksOf(group, deps_.settings.rules);
+  deps_.transactions.Add(std::move(group), std::move(locks), turn);
 }
 
-Job GroupRun::Attempt() {
+Job CompoundExecutor::Attempt() {
   return job_.Part(job_.commands,
                    [self = shared_from_this()](JobResult&& result, const Turn& then) {
                      self->OnRan(std::move(result), then);
                    });
 }
 
-void GroupRun::OnRan(JobResult&& result, const Turn& turn) {
+void CompoundExecutor::OnRan(JobResult&& result, const Turn& turn) {
   if (needs_->is_slow) ExtendDeadline(&job_.deadline_ms, turn);
   if (result.outcome == Outcome::kNotHere) return RunHere(turn);
-  if (claim_ != 0 && result.failure.reason == FailureReason::kGaveWay) return OnLockLapsed(turn);
+  if (claim_ != 0 && result.failure.reason == FailureReason::kNoWaitAbort)
+    return OnLockLapsed(turn);
   if (result.outcome != Outcome::kWants) return End(std::move(result), turn);
-  ScriptWants wants;
-  if (++runs_ > kRunsMax || !ScriptWants::Decode(result.reply, &wants)) {
+  MissingInputs wants;
+  if (++runs_ > kRunsMax || !MissingInputs::Decode(result.reply, &wants)) {
     return Refuse("ERR the script wants other keys each time that it runs; nothing was done", turn);
   }
   if (job_.commands->is_segment && (wants.time || wants.queries))
@@ -146,58 +148,58 @@ void GroupRun::OnRan(JobResult&& result, const Turn& turn) {
   needs_->queries->wants_lock ? Lock(discovers, turn) : AnswerQueries(discovers, turn);
 }
 
-void GroupRun::AnswerQueries(bool discovers, const Turn& turn) {
+void CompoundExecutor::AnswerQueries(bool discovers, const Turn& turn) {
   const auto go_on = [self = shared_from_this(), discovers](JobResult&& asked, const Turn& then) {
     if (asked.failure) return self->End(std::move(asked), then);
     if (self->claim_ != 0)
-      self->parts_.global_lock.ExpectKeys(self->claim_, self->needs_->queries->ListedKeys(), then);
+      self->deps_.global_lock.ExpectKeys(self->claim_, self->needs_->queries->ListedKeys(), then);
     ExtendDeadline(&self->job_.deadline_ms, then);
     discovers ? self->Discover(then) : self->Run(then);
   };
-  std::make_shared<QueryRun>(parts_, job_, needs_->queries, go_on)->Run(turn);
+  std::make_shared<QueryRun>(deps_, job_, needs_->queries, go_on)->Run(turn);
 }
 
-void GroupRun::Lock(bool discovers, const Turn& turn) {
+void CompoundExecutor::Lock(bool discovers, const Turn& turn) {
   needs_->queries->lacks_lock = needs_->queries->wants_lock = false;
-  if (!Sabotaged(parts_.settings.rules.list_anew)) needs_->queries->ForgetKeys();
+  if (!Sabotaged(deps_.settings.rules.list_anew)) needs_->queries->ForgetKeys();
   job_.consistency.read = Level::Quorum();  // A single replica may lack keys.
-  claim_ = Hash64(std::to_string(parts_.clock.Name(turn.now_ms)), parts_.clock.actor()) | 1;
+  claim_ = Hash64(std::to_string(deps_.clock.Name(turn.now_ms)), deps_.clock.actor()) | 1;
   const auto go_on = [self = shared_from_this(), discovers](const Turn& then) {
     self->AnswerQueries(discovers, then);
   };
-  needs_->locked_until_ms = parts_.global_lock.Acquire(claim_, lapses_, go_on, turn);
-  parts_.global_lock.ExpectKeys(claim_, keys(), turn);
+  needs_->locked_until_ms = deps_.global_lock.Acquire(claim_, lapses_, go_on, turn);
+  deps_.global_lock.ExpectKeys(claim_, keys(), turn);
 }
 
-void GroupRun::Unlock(const Turn& turn) {
-  if (claim_ != 0) parts_.global_lock.Release(std::exchange(claim_, 0), turn);
+void CompoundExecutor::Unlock(const Turn& turn) {
+  if (claim_ != 0) deps_.global_lock.Release(std::exchange(claim_, 0), turn);
 }
 
-void GroupRun::OnLockLapsed(const Turn& turn) {
+void CompoundExecutor::OnLockLapsed(const Turn& turn) {
   if (++lapses_ > kLockLapsesMax) return End(JobResult::Failed({FailureReason::kContended}), turn);
   Unlock(turn);
   Lock(false, turn);
 }
 
-std::shared_ptr<ScriptQueries> GroupRun::NewQueries(const Turn& turn) const {
+std::shared_ptr<ScriptQueries> CompoundExecutor::NewQueries(const Turn& turn) const {
   auto queries = std::make_shared<ScriptQueries>();
   queries->cluster_face = job_.caller != nullptr && job_.caller->cluster_face;
   queries->lacks_lock = (turn.view->is_alone() || turn.view->peer_version() >= kVersionOfHolds) &&
-                        !Sabotaged(parts_.settings.rules.lock_to_flush);
+                        !Sabotaged(deps_.settings.rules.lock_to_flush);
   return queries;
 }
 
 // If an earlier discovery has missed keys, the own copy may be behind.
-void GroupRun::Discover(const Turn& turn) {
+void CompoundExecutor::Discover(const Turn& turn) {
   if (job_.commands->is_segment) return End(JobResult::Failed({FailureReason::kRejected}), turn);
   const bool checks_own = std::exchange(has_discovered_, true) && !turn.view->is_alone();
   const std::shared_ptr<ScriptQueries> queries =
       needs_->queries != nullptr ? needs_->queries : NewQueries(turn);
   const auto go_on = [self = shared_from_this(), queries](JobResult&& result,
-                                                          const std::vector<ScriptWants>& wants,
+                                                          const std::vector<MissingInputs>& wants,
                                                           const Turn& then) {
     if (result.failure) return self->End(std::move(result), then);
-    for (const ScriptWants& each : wants) {
+    for (const MissingInputs& each : wants) {
       const std::string_view error = self->AddKeys(each.keys);
       if (!error.empty()) return self->Refuse(error, then);
     }
@@ -207,10 +209,10 @@ void GroupRun::Discover(const Turn& turn) {
     ExtendDeadline(&self->job_.deadline_ms, then);
     self->Run(then);
   };
-  std::make_shared<KeyDiscovery>(parts_, job_, queries, checks_own, go_on)->Run(turn);
+  std::make_shared<KeyDiscovery>(deps_, job_, queries, checks_own, go_on)->Run(turn);
 }
 
-std::string_view GroupRun::AddKeys(std::span<const ScriptWants::Key> more) {
+std::string_view CompoundExecutor::AddKeys(std::span<const MissingInputs::Key> more) {
   needs_->AddKeys(more);
   const bool is_too_large = keys() > kScriptKeysMax || needs_->key_bytes > kScriptKeyBytesMax;
   return is_too_large ? kScriptTooLarge : std::string_view();
@@ -218,30 +220,30 @@ std::string_view GroupRun::AddKeys(std::span<const ScriptWants::Key> more) {
 
 // The script has been removed, or the other node has not heard of it yet. It may lack later
 // ones as well.
-std::string_view GroupRun::AddSource(size_t command, const Turn& turn) {
+std::string_view CompoundExecutor::AddSource(size_t command, const Turn& turn) {
   const Commands& before = *job_.commands;
   ScriptCall call;
   if (command >= before.list.size() || !ReadScriptCall(before.list[command].args.args(), &call)) {
     return "ERR a malformed call of a script";
   }
   if (call.is_function)
-    return parts_.scripts.libraries()->Find(call.sha) == nullptr ? kNoFunction : kFunctionNotYet;
+    return deps_.scripts.libraries()->Find(call.sha) == nullptr ? kNoFunction : kFunctionNotYet;
   absl::flat_hash_map<std::string, std::shared_ptr<const Script>> sent;  // by digest
-  if (parts_.scripts.Find(call.sha) == nullptr) return kNoScript;
+  if (deps_.scripts.Find(call.sha) == nullptr) return kNoScript;
   job_.commands = WithCalls(before, turn.topology(), [&](size_t each, ScriptCall& its) {
     if (each < command || its.is_function) return;
     const auto [script, is_first] = sent.try_emplace(std::string(its.sha));
-    if (is_first) script->second = parts_.scripts.Find(its.sha);
+    if (is_first) script->second = deps_.scripts.Find(its.sha);
     if (is_first && script->second != nullptr) its.source = script->second->source;
   });
   return {};
 }
 
-void GroupRun::Refuse(std::string_view error, const Turn& turn) {
+void CompoundExecutor::Refuse(std::string_view error, const Turn& turn) {
   End(JobResult::Rejected(error), turn);
 }
 
-void GroupRun::End(JobResult&& result, const Turn& turn) {
+void CompoundExecutor::End(JobResult&& result, const Turn& turn) {
   Unlock(turn);
   job_.then(std::move(result), turn);
 }

@@ -1,6 +1,6 @@
 // What the searches of one loop use of the node. All of it outlives them.
-#ifndef KINDRED_SCATTER_SEARCH_PARTS_H_
-#define KINDRED_SCATTER_SEARCH_PARTS_H_
+#ifndef KINDRED_SCATTER_SEARCH_DEPS_H_
+#define KINDRED_SCATTER_SEARCH_DEPS_H_
 
 #include "cluster/roster_changes.h"
 #include "loop/job_ids.h"
@@ -18,7 +18,7 @@ namespace kindred {
 
 class Indexes;
 
-struct SearchParts {
+struct SearchDeps {
   const Settings& settings;
   Store& store;
   Stripes& stripes;
@@ -45,4 +45,4 @@ struct SearchParts {
 
 }  // namespace kindred
 
-#endif  // KINDRED_SCATTER_SEARCH_PARTS_H_
+#endif  // KINDRED_SCATTER_SEARCH_DEPS_H_

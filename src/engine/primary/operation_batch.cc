@@ -1,0 +1,8 @@
+#include "primary/operation_batch.h"
+
+namespace kindred {
+
+OperationBatch::OperationBatch(const Stripe& stripe, CachedRecords entries)
+    : base(stripe, std::move(entries)) {}
+
+}  // namespace kindred
