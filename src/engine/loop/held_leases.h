@@ -46,21 +46,21 @@ class HeldLeases {
   };
   explicit HeldLeases(const Deps& deps) : deps_(deps) {}
 
-  // Whether the own record is what a majority has, and will have for the length of this turn. Notes
-  // which lease it would take. REQUIRES: the lock of the entry's stripe.
+  // Whether the local record may be read in this turn instead of a quorum. Schedules a request for
+  // the lease if it needs renewal. REQUIRES: the lock of the entry's stripe.
   bool Cover(const Stripe& stripe, CachedRecord& entry, uint32_t vnode, const Turn& turn);
 
   // Whether this node has every committed write of the vnode, at least as an undecided one.
   bool CoverWhole(uint32_t vnode, const Turn& turn);
 
-  // Whether its newest version is known to be decided. REQUIRES: the same lock.
+  // Whether its newest version is known to be committed. REQUIRES: the same lock.
   bool IsSettled(CachedRecord& entry, uint32_t vnode) const;
 
-  // What was wanted since the last turn is asked for.
+  // EndTurn sends the scheduled lease requests.
   bool WantsEndTurn() const;
   void EndTurn(const Turn& turn);
 
-  // How long the answer has taken, in ms; nothing if it answers no question.
+  // Returns the round-trip time in ms; nothing if the reply is outdated.
   std::optional<uint64_t> OnLease(Peer from, Lease&& lease, const Turn& turn);
   void OnLinkDown(Peer peer);
   // Renews the leases from other sites that were used lately: a read would wait long for a new one.
@@ -70,9 +70,9 @@ class HeldLeases {
   struct Held {
     Peer peer = kSelf;
     uint64_t until_us = 0;
-    std::vector<uint32_t> closed;  // vnodes that it leaves out; sorted
+    std::vector<uint32_t> closed;  // vnodes that the lease does not cover; sorted
     bool wanted = false;
-    uint64_t question = 0;  // the last one
+    uint64_t question = 0;  // the id of the last request
     uint64_t asked_us = 0;
     uint64_t ask_again_us = 0;
     uint64_t used_us = 0;
@@ -86,7 +86,7 @@ class HeldLeases {
   const Deps deps_;
   uint64_t last_question_ = 0;
   std::vector<Held> held_;  // few
-  bool wanted_ = false;     // some of them is
+  bool wanted_ = false;     // some lease is to be requested
 };
 
 }  // namespace kindred

@@ -52,8 +52,7 @@ void Bootstrapper::OnTick(AntiEntropy& anti_entropy, bool is_idle, const Turn& t
   if (deps_.store.durable() >= *complete_) deps_.cluster.EndFilling(turn.view->epoch());
 }
 
-// What a majority has acknowledged, with this node's earlier life or without this node, one of
-// those has that it was filled from.
+// The sources must intersect every majority, so that each committed write is on one of them.
 bool Bootstrapper::HasEnough(const ClusterView& view) const {
   std::vector<Peer> sources(filled_from_.begin(), filled_from_.end());
   sources.push_back(kSelf);

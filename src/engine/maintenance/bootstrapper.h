@@ -45,11 +45,11 @@ class Bootstrapper {
   };
   explicit Bootstrapper(const Deps& deps);
 
-  // The walk with the peer has come to its end; keys that it has found may still be on their way.
+  // The comparison with the peer has ended. Keys that it found may still be in flight.
   void OnCompared(Peer peer);
-  // What was found with the peer may not have been read there.
+  // The comparison must be repeated, since the keys that it found may not have been read.
   void OnLinkDown(Peer peer);
-  // This node does not have all that was told of the key.
+  // Schedules a retry for a key that this node still lacks in part.
   void ReadAgain(const std::string& key, uint64_t now_ms);
   void TakeDue(uint64_t now_ms, std::deque<std::string>* keys);
   bool IsIdle() const { return again_.empty(); }

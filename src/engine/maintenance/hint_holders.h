@@ -4,8 +4,8 @@
 // A member's set is an upper bound that holds for the rest of one epoch:
 //
 //   - Without other knowledge it has all vnodes. So it is after a skipped epoch.
-//   - The next epoch adds the vnodes that the member stands in for then (request/fallback_nodes.h).
-//   - Only the member itself removes a vnode: it stands in no more, and has delivered the hints.
+//   - The next epoch adds the vnodes whose fallback the member then is (request/fallback_nodes.h).
+//   - Only the member itself removes a vnode: it is no fallback any more, and has no hints.
 //   - Two sets of one epoch are intersected. So a new node learns of a dead one from any other.
 //
 //   meta  hint-holders -> [epoch u64] (bytes(id) bytes(a bit for each vnode))*

@@ -34,8 +34,8 @@ void HintKeeper::OnHint(LinkId link, const Hint& hint, const Turn& turn) {
   const bool is_dead = newest.dot.time <= deps_.flushes.flushed(DbOf(hint.key));
   std::optional<uint64_t> after;
   const uint32_t vnode = turn.view->VnodeOfRecordKey(hint.key);
-  // A node of 0.3.0 may ask any node to stand in (message/message_version.h). That one does so
-  // only until it has told for which vnodes it does.
+  // A node of 0.3.0 may use any node as a fallback (message/message_version.h). That node accepts
+  // only until it has announced for which vnodes it may have hints.
   const bool is_eligible = FallbackNodes::AreAllEligible(*turn.view) ||
                            FallbackNodes::Eligible(*turn.view, vnode).Has(kSelf) ||
                            Sabotaged(deps_.settings.rules.fixed_stand_ins);
@@ -88,8 +88,8 @@ void HintKeeper::Deliver(const std::string& target, const Turn& turn) {
       delivery_.PassOver(target, std::move(due->key));
       continue;
     }
-    // All that was let go of is younger than it, as the Settler asks for hints first
-    // (maintenance/settler.h): so it is as good as if it was gathered now.
+    // No tombstone of the key was collected while the hint existed, because the Settler asks for
+    // hints first (maintenance/settler.h). So the hint may pass the fence with the current time.
     const uint64_t as_of = deps_.clock.Peek(turn.now_ms);
     if (Sabotaged(deps_.settings.rules.hints_until_ack)) {
       deps_.hints.Drop(target, due->key, due->number);
@@ -119,7 +119,7 @@ std::optional<Peer> HintKeeper::AddresseeOf(const std::string& target, const std
   return std::nullopt;
 }
 
-// The hint goes from the same log that the record has come into before.
+// The record is logged before the hint's deletion, so a crash cannot lose both.
 void HintKeeper::DeliverHere(Hints::Due due, const Turn& turn) {
   Stripe& stripe = deps_.stripes.OfVnode(turn.view->VnodeOfRecordKey(due.key));
   std::lock_guard lock(stripe.mutex());

@@ -1,8 +1,8 @@
-// Hinted handoff. As a stand-in of a sloppy quorum, this node stores hints for unreachable replicas
+// Hinted handoff. As a fallback of a sloppy quorum, this node stores hints for unreachable replicas
 // (replica/hints.h). It delivers them when the replica returns, which merges them like any copy. A
 // hint is kept until its replica has it durably.
 //
-//     primary              stand-in                        replica
+//     primary              fallback                        replica
 //        |--- Hint key --------->| logs and syncs             :  is away
 //        |<-------------- Ack ---|                            :
 //                                |--- Replicate key --------->|  is back
@@ -50,8 +50,8 @@ class HintKeeper {
   explicit HintKeeper(const Deps& deps);
 
   void OnHint(LinkId link, const Hint& hint, const Turn& turn);
-  // Of what was delivered. Refused is what a flush has killed, which then goes by itself, or what
-  // comes from a clock that is a little behind, which is tried again.
+  // Replies to deliveries. A hint is rejected if it was flushed, and the flush then removes it here
+  // too; or if this node's clock is behind the fence, and it is then retried.
   void OnAck(uint64_t id);
   void OnNack(const Nack& nack, const Turn& turn);
   void OnTick(const Turn& turn);

@@ -89,7 +89,7 @@ void Settler::Wait(std::vector<std::string> keys, uint32_t tries, const Turn& tu
   std::ranges::move(keys, std::back_inserter(last->keys));
 }
 
-// When keys were dead that are looked at now for the last of so many tries, and one more.
+// Estimates when the keys became tombstones, from their number of attempts.
 uint64_t Settler::NoticedMs(uint32_t tries, const Turn& turn) const {
   return turn.now_ms - std::min(turn.now_ms, (tries + 1) * deps_.settings.settle_after_ms);
 }
@@ -278,8 +278,8 @@ void Settler::OnPolled(Peer from, const SettleTell& tell, const Turn& turn) {
 }
 
 // A replica confirms the records only when they are durable, so that a crash cannot lose them.
-// Hints that are still on their way here come from before the key was buried, and are refused from
-// now on; those that were dropped must not come back.
+// Hints in flight are older than the tombstone, and are rejected from now on. The deletion of
+// delivered hints must be durable too.
 void Settler::OnSettleAsk(LinkId link, const SettleAsk& ask, const Turn& turn) {
   if (!deps_.clock.Hear(ask.clock, turn.now_ms) || !AreAllGone(ask.passed_over, *turn.view)) return;
   deps_.hints.RefuseBefore(deps_.clock.Name(turn.now_ms));
@@ -407,7 +407,8 @@ void Settler::OnSettle(const Settle& settle, const Turn& turn) {
       });
       if (entry == nullptr) continue;
       if (stripe.DigestToSettle(*entry) != item->digest) {
-        // A read may hold it just now. The others have let go, and will be repaired from here.
+        // A read may have pinned it. The other replicas have collected it, and repair restores
+        // their tombstones from this one.
         if (Stripe::HoldsTooMuch(entry->record)) Wait({item->key}, 0, turn);
         continue;
       }

@@ -81,7 +81,7 @@ class Settler {
   };
   explicit Settler(const Deps& deps);
 
-  // Takes over what the stripe has noticed. REQUIRES: its lock.
+  // Takes the stripe's new candidates for collection. REQUIRES: its lock.
   void Take(Stripe& stripe, const Turn& turn);
   void OnTick(const Turn& turn);
   void OnSettleAsk(LinkId link, const SettleAsk& ask, const Turn& turn);
@@ -89,7 +89,7 @@ class Settler {
   void OnSettle(const Settle& settle, const Turn& turn);
 
  private:
-  // Keys that are looked at when it is time.
+  // Keys whose next attempt is due at `at_ms`.
   struct Waiting {
     uint64_t at_ms = 0;
     uint32_t tries = 0;
@@ -98,16 +98,16 @@ class Settler {
   struct Round {
     ReplicaSet replicas;
     std::vector<SettleAsk::Item> items;
-    PeerList told;             // and the vacancies
+    PeerList told;             // the replicas that have replied, and the vacancies
     std::vector<Peer> silent;  // among the nodes that are not replicas
     uint64_t fence = 0;
-    uint64_t until_ms = 0;  // then it is over: it has been told by all, or is tried again
+    uint64_t until_ms = 0;  // then it collects if all have replied, and otherwise retries
     uint32_t tries = 0;
     uint64_t poll = 0;  // its id; 0: none
     std::vector<TimelineMark> marks = {};
     uint64_t own_mark_after = 0;  // sequence
   };
-  // To another's round.
+  // The reply to another node's round.
   struct Answer {
     LinkId link = 0;
     SettleTell tell;
@@ -132,9 +132,9 @@ class Settler {
   void OnRefused(std::vector<std::string> keys, Peer by, uint32_t tries, const Turn& turn);
   void LookAt(const SettleAsk::Item& item, uint32_t index, const std::shared_ptr<Answer>& answer,
               const Turn& turn);
-  void SendIfWhole(Answer& answer, const Turn& turn);  // one less is open
+  void SendIfWhole(Answer& answer, const Turn& turn);  // decrements `open`
   void Postpone(const std::string& key, const Turn& turn);
-  // Null: it is not in memory, but is on its way there.
+  // Null: it is being loaded.
   const CachedRecord* Find(Stripe& stripe, const std::string& key);
   Stripe& StripeOf(const std::string& key, const Turn& turn);
 

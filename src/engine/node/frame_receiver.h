@@ -57,11 +57,11 @@ class FrameReceiver {
   FrameReceiver(const Deps& deps, Resubmit resubmit)
       : deps_(deps), resubmit_(std::move(resubmit)) {}
 
-  // Its writes, which live until the next call; none if it is malformed. Their history is true
-  // whatever becomes of them, and is taken in.
+  // Decodes the frame's writes, which live until the next call; none if it is malformed. Records
+  // their history, which is valid even if they are rejected.
   std::span<Guarded> Read(const WriteFrame& frame, const Turn& turn);
-  // Takes in its writer's flush watermarks. Returns its vnode; nothing if its keys do not have one
-  // in common.
+  // Applies the primary's flush watermarks. Returns the write's vnode; nothing if its keys span
+  // several.
   std::optional<uint32_t> Learn(const Guarded& write, const Turn& turn);
   // Adds a write to the frame. It lives until Apply, which moves from it.
   void Add(Guarded* write, uint32_t vnode, const Turn& turn);

@@ -204,7 +204,7 @@ Peer ClusterView::FindPrimary(uint32_t number, const ReplicaSet& replicas) const
   const bool passes_over = replicas.IsMajority(writers);
   const auto leads = [&](uint16_t node) {
     const Peer peer = members_[node];
-    if (!replicas.Has(peer) && IsLeaving(peer)) return false;  // it stands in for nobody
+    if (!replicas.Has(peer) && IsLeaving(peer)) return false;  // it is no fallback
     const bool has_to_write = passes_over || !replicas.Has(peer);
     return alive(peer) && !IsFilling(peer) && (!has_to_write || !refuses_writes(peer));
   };

@@ -35,8 +35,7 @@ class OwnedArgs {
   absl::InlinedVector<std::string_view, 6> views_;
 };
 
-// In one batch: each may hold up the loop for a
-// millisecond.
+// Per batch, since each script may block the loop for a millisecond.
 inline constexpr size_t kScriptsTogetherMax = 64;
 
 struct Part;
@@ -67,8 +66,8 @@ struct Commands {
   // Of all replies together. Each that does not fit is kReplyTooLarge, although its command has
   // run.
   size_t reply_bytes_max = kNoReplyLimit;
-  // Not empty: a share of a transaction, which its primary keeps until it learns the verdict
-  // (state/decisions.h). If it only reads records, its keys are locked until then.
+  // The key of a commit record (state/decisions.h). If set, this is a share of a transaction, which
+  // stays prepared until the verdict. If it only reads records, its keys are locked until then.
   std::string decision = {};
   // Not null: several shares, in the place of commands. `keys` and `vnode` name only the first key.
   std::shared_ptr<const Part> part = {};
@@ -82,9 +81,9 @@ struct Commands {
   bool MayComeBack() const { return is_segment || HasScripts(); }
 
   bool HoldsKeys() const;
-  // It holds them, and waits for other transactions to get them.
+  // It locks its keys, and waits if other transactions have locked them.
   bool Queues() const;
-  // Whether the keys are looked for where a topology has them.
+  // Whether the keys' slots were computed with this topology's colocation.
   bool IsLocatedBy(const Topology& topology) const;
   // They look at a key's stored record, and would not see what a batch has done before them.
   bool ReadRecords() const;
@@ -92,7 +91,7 @@ struct Commands {
   // They are refused at maxmemory.
   bool AddsData() const;
   size_t ArgumentBytes() const;
-  // Whatever the keys hold, the same comes of it.
+  // The result does not depend on the keys' values.
   bool IsBlind() const;
 };
 

@@ -1,4 +1,4 @@
-// The key under which a transaction's decision is stored (state/decisions.h). Pure functions.
+// The key and value of a transaction's commit record (state/decisions.h). Pure functions.
 #ifndef KINDRED_REQUEST_DECISION_KEY_H_
 #define KINDRED_REQUEST_DECISION_KEY_H_
 
@@ -12,12 +12,12 @@
 
 namespace kindred {
 
-// A decision's key is unlike any other. It tells until when "done" can be written there, by the
-// cluster's time. `since` has the coordinator's actor, and `time` is one that it has named.
+// A unique key, which contains the commit deadline in cluster time. `since` has the coordinator's
+// actor, and `time` is a timestamp of its HLC.
 std::string NameOfDecision(uint64_t until_ms, Dot since, uint64_t time);
-uint64_t DecideUntilMs(std::string_view name);  // 0: it is no decision's
-// A large transaction names a later time than usual. Until only the usual time is left its parts
-// may still be on their way, and nobody writes "dropped" for it. `decision` is the record key.
+uint64_t DecideUntilMs(std::string_view name);  // the commit deadline; 0: not such a key
+// A large transaction gets a later deadline. Until only the usual time is left, its parts may be in
+// flight, and recovery does not abort it. `decision` is the record key.
 bool HasExtraTime(std::string_view decision, const Settings& settings, uint64_t time_ms);
 // The `since` of every transaction. A share that release 0.2.0 has left on disk may have another,
 // and has then taken its keys in no order.
@@ -34,8 +34,8 @@ std::string DoneExcusing(uint64_t epoch, std::span<const uint64_t> members);
 inline bool SaysDone(std::string_view value) { return value.starts_with("done"); }
 bool Excuses(std::string_view value, uint64_t epoch, uint64_t member);
 
-// A decision's expiry lists it in the column `expiry`. "Done" has a time there that no clock
-// reaches: it ends when nobody needs it any more (maintenance/sweeper.h).
+// A commit record's expiry lists it in the column `expiry`. "Done" gets a time that is never
+// reached, and is removed when no share needs it any more (maintenance/sweeper.h).
 uint64_t ExpiryOfDecision(uint64_t until_ms, bool done);
 inline constexpr uint64_t kExpiryOfDone = uint64_t{1} << 47;  // and more
 

@@ -9,7 +9,7 @@ namespace kindred {
 namespace {
 
 constexpr size_t kAskedMax = 8;               // for their hints
-constexpr uint32_t kFollowingVnodesMax = 64;  // then stand-ins are taken in the order of their ids
+constexpr uint32_t kFollowingVnodesMax = 64;  // then fallbacks are taken in the order of their ids
 
 bool IsZoneIsolated(const ClusterView& view, uint32_t vnode, const FallbackNodes& with) {
   std::set<std::string_view> zones;

@@ -1,8 +1,8 @@
 // The nodes of a sloppy quorum, for a key without a reachable majority: its reachable replicas, and
-// for each other one the next node of the preference list, as a *stand-in*. Stand-ins store hints
+// for each other one the next node of the preference list, as a *fallback*. Fallbacks store hints
 // (replica/hints.h), and count for plain writes and for reads.
 //
-// While a majority is reachable there are no stand-ins, since quorums would no longer intersect. A
+// While a majority is reachable there are no fallbacks, since quorums would no longer intersect. A
 // replica must also have been unreachable for a while, because a broken link usually reconnects at
 // once.
 // Only a fixed few nodes take a vnode's hints, so that no other holds back its tombstones
@@ -22,15 +22,15 @@ namespace kindred {
 struct FallbackNodes {
   PeerList replicas;        // that can be reached, and count
   PeerList away;            // that cannot
-  PeerList others;          // the stand-ins; this node first, if it is one
+  PeerList others;          // the fallbacks; this node first, if it is one
   bool is_lasting = false;  // the absent replicas have been so for a while
 
-  // For a write these are as many as are away at most, and whose disk takes it; for a read all that
-  // may keep something.
+  // For a write: at most one fallback for each unreachable replica, and only nodes that can write.
+  // For a read: all nodes that may have hints.
   static FallbackNodes Of(const ClusterView& view, uint32_t vnode, bool writes, const Rules& rules);
   // The nodes that may take the vnode's hints in this epoch, up or not: a majority's worth.
   static PeerList Eligible(const ClusterView& view, uint32_t vnode);
-  // The cluster is so small that each node is a replica or a stand-in of every vnode.
+  // The cluster is so small that each node is a replica or a fallback of every vnode.
   static bool AreAllEligible(const ClusterView& view) {
     return view.members().size() <= view.replicas() + view.replicas() / 2 + 1;
   }

@@ -1,5 +1,5 @@
-// Commands that a coordinator has taken on, and who is to hear of their end: a client, a peer, or a
-// larger job of which they are a part. Whoever is given a job ends it, once, and maybe at once.
+// Commands that a coordinator runs, and the callback for their result, which goes to a client, a
+// peer or a parent job. The owner of a job completes it exactly once, possibly synchronously.
 #ifndef KINDRED_REQUEST_JOB_H_
 #define KINDRED_REQUEST_JOB_H_
 
@@ -58,7 +58,7 @@ struct RouteOptions {
   bool delegates = false;
   // With `delegates`: this replica coordinates it instead, at LOCAL_QUORUM. kSelf: none.
   Peer site_replica = kSelf;
-  bool when_durable = false;  // it ends only then, as others are told of it at once
+  bool when_durable = false;  // it completes after the sync, as its result is sent on at once
 };
 
 struct ScriptNeeds;
@@ -106,7 +106,7 @@ struct Job {
     return {std::move(its_commands), consistency, deadline_ms, writer,
             std::move(its_then),     {},          connection};
   }
-  // The replicas of which it takes a majority, if it stays in this site. Else null.
+  // This site's replicas, if a majority of them is the quorum. Else null.
   const ReplicaSet* SiteToRead(const ClusterView& view) const {
     return is_plain && consistency.read.IsLocalQuorum() ? view.LocalReplicasOf(commands->vnode)
                                                         : nullptr;

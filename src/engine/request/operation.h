@@ -1,4 +1,4 @@
-// How far a primary has got with a request.
+// The state of a request at its primary.
 #ifndef KINDRED_REQUEST_OPERATION_H_
 #define KINDRED_REQUEST_OPERATION_H_
 
@@ -20,13 +20,13 @@ namespace kindred {
 
 // What a primary needs in order to answer. It is all that it keeps of a command in a frame.
 struct PendingReply {
-  // Its origin: a request of a loop; 0: nobody has asked.
+  // The request and its loop; 0: no reply is expected.
   uint64_t request = 0;
   uint32_t loop = 0;
-  uint32_t need = 1;  // replicas that have to take what it writes
+  uint32_t need = 1;  // replicas that have to accept the write
   uint64_t deadline_ms = 0;
   uint64_t writer = 0;   // see Forward
-  bool confirm = false;  // a read: its value has to be decided before it is answered
+  bool confirm = false;  // a read that must commit its value before it replies
 
   // When it has run.
   Outcome outcome = Outcome::kDone;  // another only for a retry
@@ -36,15 +36,15 @@ struct PendingReply {
   Lookups lookups = {};
   KeyEvents events = {};
   std::unique_ptr<ScriptContext> script = {};  // of a script: what is to be told when it has ended
-  uint64_t undone = 0;      // sequence: until it is durable what has been written may come back
+  uint64_t undone = 0;      // sequence: until it is durable, a crash can restore a withdrawn write
   uint64_t group_time = 0;  // see JobResult
 };
 
 // A job that waits for its keys, or for more (primary/primary.h).
 struct Operation : PendingReply {
   Job job;  // see Job::ForPrimary
-  // Not empty: nobody has asked, and there are no commands. The keys are to be written as they are
-  // with these groups, or without them (primary/conclusion.h).
+  // If set, this is a recovery without commands. It rewrites the keys, adopting or dropping each of
+  // these groups (primary/conclusion.h).
   std::vector<UndecidedGroup> concludes = {};
 
   // While it is at its primary: its keys' records, in their order, then those that it has missed;
@@ -52,9 +52,9 @@ struct Operation : PendingReply {
   CachedRecords entries = {};
   uint64_t number = 0;
   uint64_t arrived_us = 0;  // by Turn::steady_us
-  uint32_t misses = 0;      // runs that were void, as it lacked records
-  // Not 0: a blind share, which gives way at `deadline_ms` if it still waits. This is its own
-  // deadline.
+  uint32_t misses = 0;      // runs that were discarded because records were missing
+  // Not 0: the real deadline of a blind share. It aborts at the earlier `deadline_ms` if it still
+  // waits for its keys.
   uint64_t full_deadline_ms = 0;
   // The latest ticket of the readers that it waits for, and for how long (primary_pauses.cc).
   uint64_t last_reader = 0;
@@ -64,9 +64,8 @@ struct Operation : PendingReply {
   // Not null: it takes too long for a loop. It is a batch by itself, and a worker computes it.
   std::shared_ptr<LongRun> long_run = {};
 
-  // A client's context asks to keep both sides, and fewer replicas than a majority are its choice
-  // of speed: nothing keeps two nodes from running it.
-  // It stays as it began, also where the key comes to have more replicas meanwhile.
+  // False for a write with a client's context, or to less than a majority. Two nodes may run such
+  // writes concurrently. The value does not change if the key gains replicas meanwhile.
   bool is_guarded = true;
   // At LOCAL_QUORUM: a plain write, for which only this site counts (primary/primary_local.cc);
   // or another one, which also waits for the site of its sender.
@@ -77,11 +76,10 @@ struct Operation : PendingReply {
 };
 
 using OperationPtr = std::shared_ptr<Operation>;
-// That run together, one after the other.
+// The operations of a batch, in execution order.
 using Operations = absl::InlinedVector<OperationPtr, 1>;
 
-// How long a question waits for answers before it is asked again: longer each time, as its peers
-// may only be slow.
+// The delay before a request is resent. It backs off exponentially, as the peers may only be slow.
 inline uint64_t AskAgainMs(uint32_t times, const ClusterView& view) {
   return (uint64_t{100} << std::min(times, 3u)) + 2 * view.longest_round_trip_ms();
 }

@@ -38,7 +38,7 @@ struct Share {
 
   struct Key {
     std::string key;  // a record key
-    // To be prepared only if it is still so. Nothing: the write is blind.
+    // The state that was read, which prepare validates. Nothing: the write is blind.
     std::optional<WatchedState> seen = {};
     Change change = {};
     // Both only from kOutlinesVersion on.
@@ -53,7 +53,7 @@ struct Part {
   enum class Step : uint8_t {
     kRead,     // the records that a majority has
     kLock,     // waits for the keys, locks them, and reads the primary's records
-    kTryLock,  // kRead and a lock, but it gives way to another transaction
+    kTryLock,  // kRead and a no-wait lock: it fails if another transaction has a key
     kPrepare,
     kPause,  // pauses the writes of the keys, and then reads like kRead
   };

@@ -26,9 +26,9 @@ struct Rules {
   Rule outline_groups = true;       // a large one is fetched once, not sent for each of its keys
   // Transactions on keys of several vnodes (state/decisions.h).
   Rule keep_unchanged = true;        // a part is prepared only if its keys are unchanged
-  Rule heed_decision = true;         // what its coordinator has asked for counts only if it stands
+  Rule heed_decision = true;         // the coordinator follows the stored commit record
   Rule drop_before_asked = true;     // it says "dropped" only if it has not asked for "done"
-  Rule ask_decisions = true;         // a node in doubt writes "dropped", and heeds what stands;
+  Rule ask_decisions = true;         // a node in doubt writes "dropped", and follows the record;
   Rule ask_decided = true;           // then it asks a majority again
   Rule keep_decisions = true;        // "done" stays until nobody keeps a part
   Rule look_twice = true;            // what is only read is read again, until nothing has changed
@@ -76,7 +76,7 @@ struct Rules {
   Rule batch_in_order = true;   // an operation joins only if it is the first for all of its keys
   Rule batch_watches = true;    // a watch fails if an earlier operation of the batch has written
   Rule undo_void_runs = true;   // a script that lacked something leaves nothing in the drafts
-  Rule discover_fresh = true;   // a discovered record joins a work at once only if it is fresh
+  Rule discover_fresh = true;   // a discovered record joins a batch at once only if it is fresh
   Rule return_to_front = true;  // a batch that has missed records keeps its place
   Rule mark_reads = true;       // keys that were only read get a dot (primary/named_changes.h)
   Rule mark_known_only = true;  // it is no marker if it would cover a write of unknown outcome
@@ -87,7 +87,7 @@ struct Rules {
   Rule flush_trees = true;        // a tree that was born before a flush is absent
   Rule confirm_owners = true;     // a tree is reaped only if a majority's owner does not name it
   Rule merge_edits = true;        // siblings of a hash or a set are merged by element
-  Rule stand_in_actors = true;    // a stand-in's edit does not cover those that it has forgotten
+  Rule stand_in_actors = true;    // a fallback's edit does not cover those that it has forgotten
   Rule heed_anchors = true;       // a staged tree is reaped only when its anchor is gone
   Rule watch_sources = true;      // it is committed only if what it was made from is unchanged
   Rule prune_sources = true;      // its source has no detached pages, which it would count
@@ -117,19 +117,18 @@ struct Rules {
   Rule leases_end = true;      // a reader uses a lease only as long as it lasts,
   Rule lease_from_asking = true;   // counted from when it was asked for
   Rule leases_hold_writes = true;  // a write waits for the lease holders
-  Rule leases_hold_grants = true;  // a vnode is granted to another only when nobody counts on it
+  Rule leases_hold_grants = true;  // a grant changes hands only after its read leases end
   Rule leases_hold_starts = true;  // a restarted node may have given some and forgotten them
   Rule mend_differences = true;    // what anti-entropy finds is mended
-  Rule settle_with_all = true;  // only of what all replicas hold is let go (maintenance/settler.h)
-  Rule widen_scripts = true;    // a run of a script that lacked a key counts for nothing
-  Rule fill_first =
-      true;  // a replacement counts only when it is filled (maintenance/bootstrapper.h)
+  Rule settle_with_all = true;     // a tombstone is collected only if all replicas have it
+  Rule widen_scripts = true;       // a run of a script that lacked a key counts for nothing
+  Rule fill_first = true;          // a replacement counts only after its bootstrap
   // Moving data (cluster/members_change.cc).
   Rule fill_moved = true;          // the old replicas go when the new ones are filled
   Rule clean_first = true;         // a node gets a vnode back only after its cleanup
   Rule hold_displaced = true;      // nobody writes a key while it may get another slot
   Rule hints_until_ack = true;     // a hint is kept until its replica has it durably
-  Rule hints_hold_floors = true;   // nothing is let go of of which somebody keeps a hint
+  Rule hints_hold_floors = true;   // no tombstone is collected while its key has a hint
   Rule heed_polls = true;          // also in a large cluster (maintenance/settler.h)
   Rule hints_for_all = true;       // whose replica is none any more (maintenance/hint_keeper.h)
   Rule roster_by_majority = true;  // changes of users and functions are ordered by a majority

@@ -1,6 +1,6 @@
-// A read where fewer replicas can be reached than it asks for: whoever may keep hints counts, too
-// (request/fallback_nodes.h), and what all of them have together is answered. It may be older than
-// what the replicas have that are away, and is not copied anywhere.
+// A sloppy read, for when too few replicas are reachable. Fallback nodes count too
+// (request/fallback_nodes.h), and all replies are merged. The result may be stale, and is not used
+// for read repair.
 //
 // A plain value.
 #ifndef KINDRED_ROUTING_HINTED_READ_H_
@@ -15,7 +15,7 @@ namespace kindred {
 
 class HintedRead {
  public:
-  // All are waited for, as each may have what the others lack; from `until_ms` on `need` will do.
+  // Waits for all nodes, since each may have different hints. From `until_ms` on, `need` suffice.
   HintedRead(const FallbackNodes& with, uint32_t need, uint64_t until_ms)
       : need_(need), until_ms_(until_ms), replicas_(with.replicas), asked_(with.replicas) {
     for (Peer peer : with.others) asked_.push_back(peer);
@@ -31,7 +31,7 @@ class HintedRead {
   bool Enough(uint64_t now_ms) const {
     return told_.size() == asked_.size() || (told_.size() >= need_ && now_ms >= until_ms_);
   }
-  // There is a word on the key itself: that a stand-in keeps nothing says nothing of it.
+  // A replica or a hint was read. A fallback without a hint does not show that the key is absent.
   bool is_known() const { return is_known_; }
   const Record& merged() const { return merged_; }
   const PeerList& asked() const { return asked_; }

@@ -1,6 +1,6 @@
-// Reads keys that this node cannot answer at once: by a quorum (routing/quorum_read.h), or with
-// stand-ins (routing/hinted_read.h). What is not known to be decided it has the primary confirm,
-// and replicas that differ it makes equal (routing/read_repair.h).
+// Reads keys that this node cannot answer at once: from a quorum (routing/quorum_read.h), or a
+// sloppy quorum (routing/hinted_read.h). It has the primary confirm versions that may be
+// uncommitted, and repairs replicas that differ (routing/read_repair.h).
 //
 // A node that is no replica of the key needs only one that holds a lease. It asks just one as long
 // as such answers come, and otherwise a majority at once.
@@ -32,7 +32,7 @@ class KeyReader {
 
   // REQUIRES: it is one command that reads one key.
   void Read(Job&& job, const Turn& turn);
-  // Has the key's primary make sure that what is read of it is decided. Nobody waits for it.
+  // Has the primary commit the key's newest version, asynchronously.
   void Confirm(const std::string& record_key, const Turn& turn);
   // Reads a key at all replicas that can be reached, so that they are equal afterwards.
   // A site without a majority reads only its own.

@@ -37,7 +37,7 @@ bool NeedsOnlyHeader(const CommandRow& row) {
          !row.name.starts_with("object|");
 }
 
-// A key has no majority, so it needs stand-ins; or the disks allow only plain reads and deletions.
+// A key has no majority, so it needs fallbacks; or the disks allow only plain reads and deletions.
 bool WorksOnlyKeyByKey(const Request& request, KeyRange keys, const ClusterView& view,
                        const Rules& rules) {
   const bool awaits_joiner = !Sabotaged(rules.await_joiner);

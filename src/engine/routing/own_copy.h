@@ -48,28 +48,28 @@ class OwnCopy {
   };
   explicit OwnCopy(const Deps& deps) : deps_(deps) {}
 
-  // False: it has to go a longer way, and what was added to `reply` is void.
+  // False: the request needs the slow path, and the caller must discard what was added to `reply`.
   bool Answer(const Request& request, KeyRange keys, std::string* reply, Submitted* submitted,
               const Turn& turn);
 
   // The same for a part of a command on several keys, which has only its own.
   std::optional<JobResult> AnswerPart(const Request& part, const Turn& turn);
 
-  // A read of a majority: who asks for more, or for less, is answered by so many.
+  // Only majority reads use leases. Other levels read as many replicas as they ask for.
   bool MayBeLeased(const CommandRow& row, const Consistency& consistency, const Turn& turn) const;
   // Whether a lease covers it. REQUIRES: the stripe's lock.
   bool IsCovered(const Stripe& stripe, CachedRecord& entry, uint32_t vnode, const Turn& turn) const;
-  // Whether a read does without this node's copy: its log is slow and has not come to it yet, and
-  // there are enough others.
+  // Whether a read skips the local copy: the log is slow and has not synced it, and there are
+  // enough other replicas.
   bool LeavesToOthers(uint64_t sequence, const ReplicaSet& replicas, uint32_t need,
                       const Turn& turn) const;
 
-  // The key's record, if it is in memory and was that of a majority at some time, and nothing is
-  // known to be about to change it. It may be out of date, but is never ahead of what is decided.
+  // The key's record, if it is cached and committed, and no write of it is known to be in flight.
+  // It may be stale.
   std::optional<Record> DecidedRecord(const std::string& record_key, const Turn& turn);
 
-  // The entry's record, with what a transaction has written that is known to be done but does not
-  // show yet. Nothing: it has another group. REQUIRES: the stripe's lock.
+  // The entry's record, plus the shares that are known to be committed but are not yet applied.
+  // Nothing: it has another group. REQUIRES: the stripe's lock.
   std::optional<Record> WithDoneParts(const Stripe& stripe, const CachedRecord& entry) const;
 
   // The key's entry, if a lease covers it. REQUIRES: the stripe's lock.

@@ -19,7 +19,7 @@ QuorumRead::QuorumRead(const ReadDeps& deps, std::string_view key, uint32_t vnod
       leased_(leased),
       tally_(replicas, need) {}
 
-// Who is content with less than a majority sees also what this node has only heard of.
+// A read of less than a majority also sees this node's undecided groups.
 void QuorumRead::AddOwn(const Stripe& stripe, const CachedRecord& entry, const Turn& turn) {
   SLOW_CHECK(stripe.mutex().IsHeld());
   CHECK(asked_.empty());
@@ -51,8 +51,7 @@ void QuorumRead::AskMore(uint32_t count, uint64_t question, uint32_t lane, const
   ask.items.push_back({std::string(key_), {}});
   if (tally_.Has(kSelf)) {
     ask.items.front().digest = tally_.first_digest();
-    // A write of this node that others have not answered may be at all of them while it is not
-    // here.
+    // An undecided write of this node may be visible at all other replicas, but not here.
     ask.step =
         leased_ && !turn.view->VouchersOf(vnode_).empty() && !deps_.changes.HasUndecided(key_);
   }
@@ -91,7 +90,7 @@ void QuorumRead::OnTell(Peer from, Tell&& tell) {
   }
 }
 
-// A key that transactions write all the time always has a group that is not decided yet.
+// Undecided groups count, because a key that transactions keep writing always has one.
 bool QuorumRead::IsCoveredBy(const Record& record, std::span<const UndecidedGroup> kept) const {
   const auto is_held = [&](const Dot& dot) {
     const auto has_dot = [&](const UndecidedGroup& group) {
@@ -103,8 +102,8 @@ bool QuorumRead::IsCoveredBy(const Record& record, std::span<const UndecidedGrou
          std::ranges::all_of(undecided_, is_held);
 }
 
-// That goes for versions of groups, too, which replicas keep but do not show. A local read
-// takes what its site shows (routing/site_barrier.h).
+// Versions in undecided groups need confirmation too. A local read returns what is visible in its
+// site (routing/site_barrier.h).
 bool QuorumRead::HasToBeConfirmed() const {
   if (is_local_ || !IsQuorum() || Sabotaged(deps_.settings.rules.confirm_undecided)) return false;
   const Record& merged = tally_.merged();
@@ -116,9 +115,8 @@ bool QuorumRead::HasToBeConfirmed() const {
   return !decided || !std::ranges::all_of(undecided_, is_shown);
 }
 
-// The own record is the same as those of all who vouch for its vnode. A group that is kept here is
-// no change that is to be told: its writer knows that this node has it, and it shows when it is
-// decided.
+// The local record must equal those of all vouching replicas. A key with an undecided group is not
+// validated: its primary knows that this node has the group, and sends no invalidation for it.
 void QuorumRead::JoinStep(const Turn& turn) {
   CHECK(Enough());
   if (step_ == 0 || told_.empty() || !tally_.Agree()) return;

@@ -1,6 +1,7 @@
-// A read of one key by a quorum of its replicas: this node's own copy first, one record and
-// otherwise digests. Who is slow is hedged by the next one. It also puts the own record into step,
-// where all who vouch for it have the same (state/cache_generations.h).
+// A quorum read of one key. The local copy counts first, and other replicas send their record only
+// if its digest differs. If a replica is slow, the read is hedged to the next one. It also
+// validates the local copy for lease reads, if the vouching replicas have the same
+// (state/cache_generations.h).
 //
 // Owned by its coordinator's request.
 #ifndef KINDRED_ROUTING_QUORUM_READ_H_
@@ -28,8 +29,8 @@ class QuorumRead {
 
   // Counts this node's record. REQUIRES: nobody has been asked; the stripe's lock.
   void AddOwn(const Stripe& stripe, const CachedRecord& entry, const Turn& turn);
-  // Asks up to `count` further replicas: those whose word would do from now on, those that are
-  // alive, then suspects that may still answer.
+  // Asks up to `count` more replicas: first those needed for validation, then live ones, then
+  // suspected ones.
   void AskMore(uint32_t count, uint64_t question, uint32_t lane, const Turn& turn);
   void NoteAsked(Peer peer, uint64_t now_ms) {
     asked_.push_back(peer);
@@ -38,23 +39,22 @@ class QuorumRead {
   void OnTell(Peer from, Tell&& tell);
 
   bool Enough() const { return tally_.Enough(); }
-  // It would be if all answer that were asked.
+  // Whether the replicas asked so far can form the quorum.
   bool MayBeEnough() const;
   uint64_t epoch() const { return replicas_.epoch(); }
   // How many answers there are, with those that may come of the first question.
   uint32_t expected() const { return tally_.answers() + static_cast<uint32_t>(asked_.size()); }
-  // The key's primary has to decide its newest version first, or a later read could go back in
-  // time.
+  // The primary must first commit the newest version, or a later read could return an older one.
   bool HasToBeConfirmed() const;
-  // Whoever shows this record, and keeps these groups aside, has all that was told.
+  // Whether this record and these undecided groups contain everything in the replies.
   bool IsCoveredBy(const Record& record, std::span<const UndecidedGroup> kept) const;
-  // Somebody has let go of the key since another has told of it: what that one told may be dead.
+  // One reply is older than another's fence, so it may have a value whose tombstone is collected.
   bool IsOutdated() const { return as_of_ < fence_; }
-  uint64_t as_of() const { return as_of_; }  // the lowest clock of those who have told
-  // REQUIRES: Enough().
+  uint64_t as_of() const { return as_of_; }  // the lowest HLC among the replies
+  // Validates the local copy, if possible. REQUIRES: Enough().
   void JoinStep(const Turn& turn);
 
-  // Some replica keeps a group on the key that it does not show yet.
+  // Some replica has an undecided group on the key.
   bool HasMetKeptGroup() const { return !undecided_.empty(); }
   // Its replicas are those of one site.
   void set_local() {
@@ -75,11 +75,11 @@ class QuorumRead {
   uint64_t asked_ms() const { return asked_ms_; }
   uint64_t own_after() const { return own_after_; }  // the sequence of our own record
 
-  // For R LOCAL: this node stands in the place of the key's replicas.
+  // For R LOCAL: only this node's copy is read.
   void set_own_only() { is_own_only_ = true; }
 
  private:
-  // It sees all that is decided.
+  // The read intersects every committed write's majority.
   bool IsQuorum() const { return !is_own_only_ && tally_.IsQuorum(); }
   void NoteUndecided(const Guarded& kept);
   void NoteTime(uint64_t clock, uint64_t fence);
@@ -99,10 +99,9 @@ class QuorumRead {
   uint64_t own_after_ = 0;
   uint64_t as_of_ = UINT64_MAX;
   uint64_t fence_ = 0;
-  std::vector<Dot>
-      undecided_;      // dots of the key in groups that are kept without being known to be decided
-  uint64_t step_ = 0;  // the vnode's at the question; 0: none is wanted
-  absl::InlinedVector<std::pair<Peer, Step>, 2> told_;  // by those who may vouch
+  std::vector<Dot> undecided_;  // the key's dots in undecided groups
+  uint64_t step_ = 0;           // the vnode's generation at the request; 0: no validation
+  absl::InlinedVector<std::pair<Peer, Step>, 2> told_;  // by replicas with an equal copy
 };
 
 }  // namespace kindred

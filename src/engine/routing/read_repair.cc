@@ -41,15 +41,14 @@ void ReadRepair::Spread(const Record& merged, const Turn& turn) {
   }
 }
 
-// A key that is written all the time differs at the others whenever it is read, and this node is
-// sent what is written.
+// The replicas of a busy key may never agree, but this node receives the key's writes anyway.
 bool ReadRepair::HasAllThatWasTold() const {
   std::lock_guard lock(stripe_.mutex());
   const CachedRecord* entry = stripe_.Find(key_);
   return entry != nullptr && read_.IsCoveredBy(entry->record, stripe_.UndecidedOf(*entry));
 }
 
-// What is not known to be decided, and not the same at all, is first confirmed by the primary.
+// If the replicas differ on a version that may be uncommitted, the primary must confirm it first.
 bool ReadRepair::Fill(const Record& merged, const Turn& turn) {
   const ReadTally& tally = read_.tally();
   const bool is_all = tally.answers() + 1 == turn.view->ReplicasOf(vnode_).n();

@@ -1,6 +1,6 @@
-// Copies what a quorum has told of a key to those who lack it. Nobody waits for that.
+// Read repair: copies a quorum read's merged record to stale replicas, asynchronously.
 //
-// Lives for a moment, in the turn of a loop that holds no stripe's lock.
+// A temporary, used by a loop that holds no stripe's lock.
 #ifndef KINDRED_ROUTING_READ_REPAIR_H_
 #define KINDRED_ROUTING_READ_REPAIR_H_
 
@@ -17,12 +17,13 @@ class ReadRepair {
   // REQUIRES: read.Enough().
   ReadRepair(const ReadDeps& deps, const Commands& commands, const QuorumRead& read);
 
-  // If not, the primary has to confirm it first.
+  // Whether all its guarded versions are known to be committed. If not, the primary must confirm
+  // it.
   bool MaySpread(const Record& merged) const;
   // To those of the asked replicas that are behind. REQUIRES: MaySpread(merged).
   void Spread(const Record& merged, const Turn& turn);
 
-  // For a node that is being filled, and so is none of those that were read.
+  // For a bootstrapping node, which is not among the replicas that were read.
   bool HasAllThatWasTold() const;
   bool Fill(const Record& merged, const Turn& turn);  // false: it has to be read again
 

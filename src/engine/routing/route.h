@@ -1,4 +1,4 @@
-// How far a job has got on its way to a primary and back. Owned by a router (routing/router.h).
+// The state of a job on its way to a primary and back. Owned by a router (routing/router.h).
 #ifndef KINDRED_ROUTING_ROUTE_H_
 #define KINDRED_ROUTING_ROUTE_H_
 
@@ -14,7 +14,7 @@ enum class JobPlace : uint8_t {
   kHere,       // this node's primary runs it, and keeps its deadline
   kForwarded,  // another node runs it
   kReturned,   // it has come back, and is sent again
-  kSyncing,    // it is done; what came of it waits for the disk
+  kSyncing,    // it is done, and its result waits for the sync
 };
 
 // What is done with a job if the outcome of an attempt is unknown.
@@ -34,12 +34,12 @@ struct Route {
 
   JobPlace place = JobPlace::kLoading;
   uint8_t sends = 0;    // numbers its Forwards
-  Peer runner = kSelf;  // kForwarded: who is to run it,
-  Peer target = kSelf;  // and who was sent it: that one, or its relay
+  Peer runner = kSelf;  // kForwarded: the primary,
+  Peer target = kSelf;  // and the next hop: the primary or a relay
   uint64_t sent_ms = 0;
   uint32_t retries = 0;
   uint64_t due_ms = 0;          // kReturned: it is not sent again before then,
-  uint64_t outdated_epoch = 0;  // nor as long as this node goes by that
+  uint64_t outdated_epoch = 0;  // nor while this node is in this epoch
   IfUnknown if_unknown = IfUnknown::kNoRetry;
   uint64_t lacks_history_since_ms = 0;  // 0: no primary has said so
 

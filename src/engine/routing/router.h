@@ -1,14 +1,12 @@
-// Takes jobs to the primary of their keys, here or at another node, and brings back what came of
-// them.
+// Routes jobs to the primary of their keys, local or remote, and returns their results.
 // Most writes of one key need no job, unless their first attempt fails (routing/frame_router.h).
 //
-// A primary that is gone. When the node that was sent a write falls silent, the next live replica
-// gets it: at once if the link breaks, else after 200 ms. So does a write whose primary could not
-// tell its outcome. Completion records keep it from being applied twice
-// (docs/internals/retries.md).
+// Failover. When the node that was sent a write falls silent, the next live replica gets it: at
+// once if the link breaks, else after 200 ms. So does a write of unknown outcome. Completion
+// records keep it from being applied twice (docs/internals/retries.md).
 //
-// Every guarded write carries `Once`, a time from before it was sent; whoever hears that names only
-// later dots. So a look at the base tells whether another node may have run it
+// Every guarded write carries `Once`, a timestamp from before it was sent. A node that receives it
+// issues only later dots, so the base shows whether another node may have run the write
 // (BaseRecords::MayRun). Unguarded writes, and all writes in a cluster that keeps single copies,
 // are sent to one node only.
 //
@@ -81,7 +79,7 @@ class Router {
   void Send(Job&& job, How how, const Turn& turn);
   // The same for commands of this node's own, which have a request timeout.
   void SendOwn(std::shared_ptr<const Commands> commands, How how, Job::Then then, const Turn& turn);
-  // A peer takes this node for the primary, and hears whatever that says.
+  // Runs a forwarded job at this node's primary, and returns any result to the peer.
   void RunForPeer(Job&& job, const Turn& turn);
 
   // The same for a peer that cannot reach the primary `to`. REQUIRES: that is another node.
@@ -125,7 +123,7 @@ class Router {
   void Retry(Route& route, uint64_t outdated_epoch, const Turn& turn);
   void SendReturned(const Turn& turn);
   void Refuse(Route& route, const Turn& turn);
-  void GiveUp(Route& route, const Turn& turn);  // its time is over, or who had it is gone
+  void GiveUp(Route& route, const Turn& turn);  // on a timeout, or the loss of its primary
   void End(Route& route, JobResult&& result, const Turn& turn);
   void EndWhenShown(Job&& job, JobResult&& result, const Turn& turn);
 
@@ -145,7 +143,7 @@ class Router {
   absl::btree_set<uint64_t> returned_;  // ids of those that are to be sent again
   SiteBarrier site_barrier_;
   const std::unique_ptr<Participant> participant_;
-  absl::flat_hash_map<Peer, uint64_t> silent_ms_;  // when a peer was found to be
+  absl::flat_hash_map<Peer, uint64_t> silent_ms_;  // when each peer was found silent
 };
 
 }  // namespace kindred

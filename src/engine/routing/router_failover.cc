@@ -40,8 +40,8 @@ bool MayTakeLong(const Commands& commands) {
 
 }  // namespace
 
-// The live replica that comes first, but for the one that has the command; that one if there is no
-// other.
+// The first live replica other than `has_it`, which was sent the command; `has_it` if there is
+// none.
 Peer Router::NextPrimary(uint32_t vnode, Peer has_it, const Turn& turn) const {
   const ClusterView& view = *turn.view;
   PeerList candidates;
@@ -60,9 +60,8 @@ bool Router::IsSilent(Peer peer, const Turn& turn) const {
          turn.now_ms < found->second + deps_.settings.suspect_after_ms;
 }
 
-// Whether the node that was sent a command has been silent for so long that the next one should get
-// it. It is asked in between: a node that is only slow, for its disk or for all it has to do,
-// answers.
+// Whether the target has been silent for long enough to fail over. It is probed meanwhile, and a
+// node that is only busy or has a slow disk answers the probe.
 bool Router::HasFallenSilent(Peer target, uint64_t sent_ms, bool may_retry, const Turn& turn) {
   if (!turn.view->alive(target)) return true;
   // It may be sent, or store, something large.
@@ -126,7 +125,7 @@ void Router::OnDeadline(Route& route, const Turn& turn) {
   if (is_out && may_be_sent) OnLost(route, turn);
 }
 
-// A write that was on its way to the peer may have been done: only who is the primary now can tell.
+// A write in flight to the peer may have been applied. Only the current primary can tell.
 void Router::OnLinkDown(Peer peer, const Turn& turn) {
   std::vector<uint64_t> with_peer;
   for (auto& [id, route] : routes_) {

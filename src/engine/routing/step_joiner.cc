@@ -25,8 +25,8 @@ Step StepJoiner::Tell(Peer to, uint32_t vnode, const Turn& turn) {
   return {deps_.changes.StandingFor(to), holder, holds};
 }
 
-// They are if all who vouch, and this node, have granted the vnode to its primary: then only the
-// primary's own writes can change them, or something that one of those nodes will tell.
+// This node and all vouching replicas must have granted the vnode to its primary. Any later change
+// is then a write of that primary, or is reported by one of these nodes.
 bool StepJoiner::Joins(uint32_t vnode, uint64_t step, std::span<const std::pair<Peer, Step>> told,
                        const Turn& turn) {
   SLOW_CHECK(deps_.stripes.OfVnode(vnode).mutex().IsHeld());

@@ -1,7 +1,6 @@
-// Brings this node's records into step (state/cache_generations.h), so that a lease is enough to
-// read them. A single record joins when a quorum read finds it equal. A whole vnode joins when its
-// root is that of the replica that vouches for it; then absent and cold keys are read without a
-// message, too.
+// Validates this node's records (state/cache_generations.h), so that they can be read under a
+// lease. One record is validated when a quorum read finds it equal. A whole vnode is validated when
+// its Merkle root equals that of the vouching replica, which also covers absent and uncached keys.
 //
 // Owned by its loop. All methods but OnAsk and OnTell: REQUIRES: the lock of the vnode's stripe.
 #ifndef KINDRED_ROUTING_STEP_JOINER_H_
@@ -37,10 +36,10 @@ class StepJoiner {
 
   explicit StepJoiner(const Deps& deps);
 
-  // What this node tells a replica that holds the same as it does.
+  // The state that a replica with an equal copy needs to validate it.
   Step Tell(Peer to, uint32_t vnode, const Turn& turn);
-  // Whether what these replicas hold as well is in `step`, which was the vnode's when they were
-  // asked.
+  // Whether a copy that is equal at these replicas is valid in `step`, the vnode's generation when
+  // they were asked.
   bool Joins(uint32_t vnode, uint64_t step, std::span<const std::pair<Peer, Step>> told,
              const Turn& turn);
 
@@ -54,7 +53,7 @@ class StepJoiner {
     uint64_t id = 0;
     uint64_t step = 0;
     uint64_t again_ms = 0;
-    uint32_t times = 0;  // since it has last joined
+    uint32_t times = 0;  // since the last validation
   };
 
   std::optional<uint64_t> RootOf(uint32_t vnode, const Turn& turn);

@@ -65,7 +65,7 @@ uint64_t CacheGenerations::FinishedBelow(Peer peer) const {
   return found == finished_below_.end() ? 0 : found->second;
 }
 
-// An older standing than what is known says nothing new: what it lacks has been left already.
+// Older counters are ignored, since their invalidations have been applied already.
 bool CacheGenerations::Hear(Peer peer, const Lease& lease) {
   std::lock_guard lock(mutex_);
   Standing& known = known_[peer];
@@ -93,7 +93,8 @@ std::optional<uint64_t> CacheGenerations::Join(uint32_t vnode, uint64_t view_ver
   for (const auto& [peer, standing] : told) {
     const auto found = known_.find(peer);
     const bool heard = found != known_.end() && found->second.life == standing.life;
-    // What it says beyond what is known ends the step when it is heard: too soon does no harm.
+    // Newer counters are safe: the lease that brings them invalidates the record, at worst
+    // needlessly.
     if (heard && standing.changes >= found->second.changes &&
         standing.missed >= found->second.missed) {
       continue;

@@ -15,9 +15,10 @@
 // A vnode can also be validated as a *whole*. That covers uncached records and absent keys, but not
 // a key that this node is writing or that has an undecided group.
 //
-// Equal roots also show that a majority has each version, so it is decided. That matters after a
-// restart, since commit watermarks (state/dot_clock.h) cover only the present life of their node.
-// It holds for no write that either node still had in flight, or that has arrived here since.
+// Equal Merkle roots also show that a majority has each version, so it is committed. That matters
+// after a restart, since commit watermarks (state/dot_clock.h) cover only the current incarnation
+// of their node. It does not hold for a write that either node had in flight, or that has arrived
+// here since.
 //
 // Threads: has its own lock; every loop may call every method. Reading a generation takes no lock.
 #ifndef KINDRED_STATE_CACHE_GENERATIONS_H_
@@ -46,26 +47,26 @@ class CacheGenerations {
   CacheGenerations();
   CacheGenerations(const CacheGenerations&) = delete;
 
-  // The generation of a vnode now; never 0, and none twice.
+  // The vnode's current generation. It is never 0, and never reused.
   uint64_t Of(uint32_t vnode) const { return At(vnode).load(std::memory_order_acquire); }
   // The view of the cluster that says which peers vouch. Only a loop with that view may read under
   // a lease.
   uint64_t view_version() const { return view_version_.load(std::memory_order_acquire); }
 
-  // Something has happened here that vouching replicas do not know of.
+  // Invalidates the vnode's records, by starting a new generation.
   void Leave(uint32_t vnode);
   // Vnodes whose primary or vouching replicas have changed begin a new generation.
   void OnView(std::shared_ptr<const ClusterView> view);
-  // The peer's standing is not known any more.
+  // Forgets the peer's change counters, and invalidates the vnodes that it vouches for.
   void Forget(Peer peer);
   void WantToHear(Peer peer);
 
   Standing Known(Peer peer) const;
-  // False: it is from an earlier life of the peer than what is known.
+  // Applies the lease's invalidations. False: it is from before the peer's last restart.
   bool Hear(Peer peer, const Lease& lease);
-  // The generation that a record of the vnode is in if it was the same at peers of these standings;
-  // nothing if there is news of them that they do not have, or of which nothing is known yet: then
-  // they are to be heard.
+  // The generation for a record that was equal at these peers, when they had these change counters.
+  // Nothing: the view or the counters are outdated, or a peer's counters are not known yet. Such a
+  // peer is queued for TakeToHear.
   std::optional<uint64_t> Join(uint32_t vnode, uint64_t view_version,
                                std::span<const std::pair<Peer, Standing>> told);
   // `generation` is one that Join has given for the vnode.

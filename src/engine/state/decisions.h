@@ -21,9 +21,9 @@
 //
 // Keys on which the coordinator has recently had conflicts are locked (*held*) before they are
 // read. To avoid deadlock, a transaction *queues* for them a primary at a time, in the order of the
-// members. If any other of its shares meets a lock, it gives way: it releases all and restarts. A
-// share that does not queue overtakes waiting commands, which may be waiting for another share of
-// its transaction.
+// members. Any other share that meets a lock causes a no-wait abort: the transaction releases its
+// locks and restarts. A share that does not queue overtakes waiting commands, which may be waiting
+// for another share of its transaction.
 //
 // tests/models/decisions.py runs these steps, and shows what goes wrong without each of its rules.
 #ifndef KINDRED_STATE_DECISIONS_H_
@@ -45,30 +45,30 @@
 
 namespace kindred {
 
-// What this node knows of decisions. Threads: any.
+// This node's cache of commit records, and the watermark for collecting them. Threads: any.
 class Decisions {
  public:
   explicit Decisions(uint32_t loops);
 
   void Learn(const std::string& decision, bool done);
-  // Whether it is done; nothing: that is not known here.
+  // Whether the transaction has committed; nothing: its outcome is not known here.
   std::optional<bool> Find(const std::string& decision) const;
 
-  // That no part is kept of what could be done until before then: in the stripes of a loop, and by
-  // another node.
+  // Reports that a loop's stripes, or another node, have no prepared share whose commit deadline
+  // (DecideUntilMs) is before `ms`.
   void TellPartsFrom(uint32_t loop, uint64_t ms);
   void OnPartsFrom(Peer node, uint64_t ms);
   uint64_t own_parts_from_ms() const;
-  // The same of all members: nobody asks for earlier decisions any more.
+  // The minimum over all members. Commit records with earlier deadlines are no longer needed.
   uint64_t PartsFromMs(std::span<const Peer> members) const;
 
  private:
-  static constexpr size_t kKnownMax = 4096;  // the oldest is forgotten, and asked for again
+  static constexpr size_t kKnownMax = 4096;  // then the oldest is evicted
 
   mutable std::mutex mutex_;
   absl::flat_hash_map<std::string, bool> known_;
   std::deque<std::string> order_;
-  std::vector<uint64_t> own_parts_from_ms_;  // by loop; 0: it has not looked yet
+  std::vector<uint64_t> own_parts_from_ms_;  // by loop; 0: not reported yet
   std::map<Peer, uint64_t> parts_from_ms_;
 };
 

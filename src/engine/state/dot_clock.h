@@ -33,7 +33,7 @@ namespace kindred {
 
 class DotClock {
  public:
-  // Dots of `actor` are named after `start`.
+  // Issues dots of `actor` with times after `start`.
   DotClock(uint64_t actor, uint64_t start, uint64_t max_drift_ms, bool knows_time = true);
 
   // The cluster's time.
@@ -54,12 +54,11 @@ class DotClock {
   uint64_t Name(uint64_t now_ms, size_t count = 1);
   // A time below `until` for a guarded dot, in flight from now on; 0 if there is none.
   uint64_t NameGuarded(uint64_t until, uint64_t now_ms);
-  // The guarded write with this time is over. If a majority has taken it, it is decided as soon as
-  // `after`, the sequence of this node's own copy, is durable: a copy that a crash could still take
-  // back does not count.
+  // Ends the guarded write with this time. If a majority has accepted it, it is committed once
+  // `after`, the sequence of this node's copy, is durable. An unsynced copy does not count.
   void Settle(uint64_t time, bool decided, uint64_t after);
 
-  // Whether `time` can be heard; one too far ahead of the cluster's is not, and nothing changes.
+  // Advances the clock past `time`. False: that is too far ahead of cluster time, and is ignored.
   bool Hear(uint64_t time, uint64_t now_ms);
   bool MayHear(uint64_t time, uint64_t now_ms) const {
     std::lock_guard lock(mutex_);
@@ -73,13 +72,12 @@ class DotClock {
   }
   uint64_t last() const { return last_.load(std::memory_order_acquire); }
 
-  // Of our own dots, when `durable` is durable.
+  // This node's commit watermark, given the store's durable sequence.
   Decided decided(uint64_t durable);
-  void Learn(const Decided& decided);  // of another's
+  void Learn(const Decided& decided);  // another node's watermark
   bool IsDecided(const Dot& dot, uint64_t durable);
 
-  // Guarded writes have been sent: the others want to hear which are decided, sooner than by the
-  // next heartbeat.
+  // Guarded writes have been sent, so the watermark should be announced before the next heartbeat.
   void NoteGuardedSent() { guarded_sent_.store(true, std::memory_order_relaxed); }
   bool TakeGuardedSent() { return guarded_sent_.exchange(false, std::memory_order_relaxed); }
   // In a large cluster only their replicas are told.
@@ -96,10 +94,10 @@ class DotClock {
     return knows_time_.load(std::memory_order_relaxed) ? TimeMs(now_ms) : 0;
   }
 
-  // Exceptions are rare (a write whose outcome nobody knows); when there are more than this, all
-  // that is older than the oldest forgotten one counts as undecided.
+  // An exception is a write of unknown outcome, which is rare. Beyond this many the oldest is
+  // dropped, and all earlier dots count as undecided.
   static constexpr size_t kExceptionsMax = 128;
-  // Other actors' knowledge: each restart of a node brings one.
+  // Bounds the watermarks of other actors. Each restart of a node can add one.
   static constexpr size_t kActorsMax = 4096;
 
   struct InFlight {
@@ -109,7 +107,7 @@ class DotClock {
   };
 
   const uint64_t actor_;
-  std::atomic<uint64_t> ahead_ms_{0};  // of now_ms, which it may be behind: then it wraps around
+  std::atomic<uint64_t> ahead_ms_{0};  // the offset from now_ms, modulo 2^64
   std::atomic<uint64_t> not_before_ms_{0};
   std::atomic<bool> knows_time_;
   std::atomic<bool> guarded_sent_{false};
@@ -122,8 +120,8 @@ class DotClock {
   absl::flat_hash_map<uint64_t, Decided> others_;
 };
 
-// Whether copies of a version may go anywhere: of one that is not decided they could let a dead
-// write overtake a living one.
+// Whether repair may copy a version. Copies of an uncommitted one could let a failed write
+// supersede a committed write.
 inline bool MaySpread(const Version& version, const Rules& rules, DotClock& clock,
                       const Store& store) {
   return !version.guarded || Sabotaged(rules.spread_decided_only) ||

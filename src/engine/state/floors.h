@@ -23,10 +23,10 @@ class Floors {
  public:
   struct Floor {
     uint64_t at_ms = 0;
-    std::optional<Peer> refused_by;  // though it could be asked
+    std::optional<Peer> refused_by;  // the node that did not confirm a tombstone
   };
 
-  // What has died since `at_ms` cannot go yet.
+  // Tombstones from `at_ms` on cannot be collected yet.
   void Hold(uint32_t vnode, uint64_t at_ms, std::optional<Peer> refused_by = {});
   void Release(uint32_t vnode);
   std::map<uint32_t, Floor> held() const;
@@ -44,11 +44,11 @@ class Floors {
 
 struct HeldFloor {
   uint64_t at_ms = 0;
-  std::optional<Peer> by;  // nobody: all can be asked again, and soon it goes on
+  std::optional<Peer> by;  // none: all nodes are reachable again, and collection will resume
 };
 
-// The oldest one that is held, of the vnodes that this node holds. Those that have nothing dead any
-// more are released. REQUIRES: no stripe's lock is held.
+// The oldest stalled floor of this node's vnodes. Releases the floors of vnodes without tombstones.
+// REQUIRES: no stripe's lock is held.
 std::optional<HeldFloor> OldestFloor(Floors& floors, Stripes& stripes, const ClusterView& view);
 
 }  // namespace kindred

@@ -35,17 +35,17 @@ class FlushWatermarks {
   };
   FlushWatermarks(const Deps& deps, const Identity& identity);
 
-  // Raises the flush watermark of these databases, a bit set, in all stripes at one moment. Until
-  // then nothing later than `clock` was named or taken here: if that is not above the watermark,
-  // then whatever was computed from what the flush ends has a dot that it ends as well.
+  // Raises the flush watermark of these databases, a bit set, atomically in all stripes. Before
+  // that, this node issued or accepted no dot later than `clock`. If `clock` is not above the
+  // watermark, the flush also deletes every version that was computed from flushed data.
   struct FlushedUpTo {
     uint64_t clock = 0;
     uint64_t after = 0;      // the sequence to wait for
     bool has_risen = false;  // false: it was there already
   };
-  // Without a time it names one at that moment, which suits a node that is alone.
+  // Without `time` it uses a new timestamp, which suits a single node.
   FlushedUpTo Flush(uint16_t dbs, std::optional<uint64_t> time, uint64_t now_ms);
-  // Begins a hold. Returns a time up to which this node has named or taken writes.
+  // Begins a hold. Returns an upper bound of the dots that this node has issued or accepted.
   // REQUIRES: no stripe's lock is held.
   uint64_t Hold(uint64_t name, DatabaseHolds::Hold hold);
   DatabaseHolds& holds() { return holds_; }

@@ -6,8 +6,8 @@
 
 namespace kindred {
 
-// Where this node is the holder, all others read the vnode under its leases; where another is, that
-// one alone counts on this node.
+// If this node holds the grant, all other replicas read under its leases. If another node holds it,
+// only that node does.
 bool LeaseKeeper::IsLeased(const Stripe& stripe, uint32_t vnode, Peer to, const Turn& turn) {
   if (Sabotaged(settings_.rules.leases_hold_grants)) return false;
   const std::optional<Peer> holder = stripe.grants().HolderOf(vnode);
@@ -22,7 +22,8 @@ bool LeaseKeeper::IsLeased(const Stripe& stripe, uint32_t vnode, Peer to, const 
   return leases_.Close(vnode, readers, turn.steady_us);
 }
 
-// Looked at twice: a lease that is given in between comes with the news.
+// Checks twice, because another loop may issue a lease before NoteChange. A lease that is issued
+// after it carries the invalidation.
 bool LeaseKeeper::EndLeases(const Stripe& stripe, uint32_t vnode, Peer to, const Turn& turn) {
   if (settings_.lease_ms == 0) return true;
   if (IsLeased(stripe, vnode, to, turn)) return false;

@@ -25,21 +25,21 @@ class LeaseKeeper {
               Leases& leases)
       : settings_(settings), changes_(changes), generations_(generations), leases_(leases) {}
 
-  // Something has happened to the vnode that other replicas may not know of.
+  // Invalidates the vnode after a change that other replicas may have missed.
   void NoteChange(uint32_t vnode) {
     changes_.Note(vnode);
     generations_.Leave(vnode);
   }
 
-  // Whether a node other than `to`, which is to be granted the vnode, may answer its records under
-  // a lease that this node gave. REQUIRES: the stripe's lock, as below.
+  // Whether a node other than `to`, which requests the vnode's grant, may still read it under a
+  // lease from this node. REQUIRES: the stripe's lock, as below.
   bool IsLeased(const Stripe& stripe, uint32_t vnode, Peer to, const Turn& turn);
-  // It is about to be granted: false, if it may not be yet. Its lease holders are told.
+  // Call before the grant changes hands. False: it must wait for a lease to end. Otherwise later
+  // leases invalidate the vnode.
   bool EndLeases(const Stripe& stripe, uint32_t vnode, Peer to, const Turn& turn);
 
-  // The entry's record is the same at `from`, which has taken it as a guarded write or sent it as
-  // one, when its standing was this. It is validated if `from` is the only replica that has to
-  // vouch for it.
+  // `from` has accepted or proposed the entry's record, when its change counters were `standing`.
+  // Validates the entry if `from` is the only replica that has to vouch for it.
   void ValidateAfterWrite(CachedRecord& entry, uint32_t vnode, const ClusterView& view, Peer from,
                           const Standing& standing) {
     const PeerList& vouchers = view.VouchersOf(vnode);

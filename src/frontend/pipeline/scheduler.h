@@ -8,7 +8,7 @@
 // A segment over several slots is a transaction. Its *width* is the number of keys that would be in
 // none without it. It is made only where it saves more round trips than it costs. That is more on a
 // busy node: there others use the time of a round trip, while a transaction takes more processor
-// time and holds keys that they want. A wide one gives way if it meets other writers, and the next
+// time and holds keys that they want. A wide one aborts if it meets other writers, and the next
 // ones are narrower for a while.
 //
 // A plain value, which knows neither nodes nor time.

@@ -23,7 +23,7 @@ struct Once {
   bool unused = false;  // only keeps its byte in the message
 };
 
-// Commands on keys of one slot, for their primary, which runs them as one.
+// Commands on keys of one slot, for their primary, which runs them atomically.
 struct Forward {
   struct Command {
     uint8_t db = 0;
@@ -38,11 +38,11 @@ struct Forward {
   uint64_t id = 0;
   uint64_t deadline_in_ms = 0;  // from its arrival
   Once once;
-  uint8_t protocol = 2;  // RESP version of the reply's bytes
-  bool multi = false;    // the reply is an array of the commands' replies
-  bool confirm = false;  // a read whose newest version was undecided: make it decided, then answer
+  uint8_t protocol = 2;     // RESP version of the reply's bytes
+  bool multi = false;       // the reply is an array of the commands' replies
+  bool confirm = false;     // a read that must first commit the newest version (write-back)
   std::string write_level;  // Level::ToString
-  bool strict = false;      // no stand-ins
+  bool strict = false;      // no sloppy quorum
   std::optional<Context> context;
   std::vector<Command> commands;
   std::vector<Watch> watches;
@@ -56,21 +56,22 @@ enum class Outcome : uint8_t {
   kDone = 0,     // `reply` is the answer
   kRefused = 1,  // nothing was done
   kUnknown = 2,  // it may still take effect
-  // Nothing was done here, as another node may have done it; or as this one does not hold the key.
+  // Not run here, because another node may have run it, or this node is no replica of the key.
   kNotHere = 3,
-  kWants = 4,  // nothing was done: a script wants more (`reply`: MissingInputs::Encode)
+  kWants = 4,  // not run: a script lacks inputs (`reply`: MissingInputs::Encode)
 };
 // The answer to a Forward. 0.3.0 may tell failures this way, by text (routing/legacy_failures.h).
 struct Forwarded {
   uint64_t id = 0;
   Outcome outcome = Outcome::kDone;
   std::string reply;  // RESP bytes
-  // kNotHere: the answering node's; it may do what is sent later. kDone: JobResult::group_time.
+  // kNotHere: the sender's HLC; it may run a request that is sent after that.
+  // kDone: JobResult::group_time.
   uint64_t clock = 0;
   Lookups lookups = {};      // of the command
   bool is_recorded = false;  // extension: every other attempt gets the same answer
 };
-// In its place, if the outcome is kRefused, kUnknown or kNotHere. It has a reply only for
+// Replaces Forwarded if the outcome is kRefused, kUnknown or kNotHere. It has a reply only for
 // FailureReason::kRejected.
 struct ForwardFailed {
   Forwarded answer;

@@ -18,7 +18,7 @@ inline constexpr size_t kFrameEntriesMax = 256;
 inline constexpr size_t kFullFrameBytes = size_t{64} << 10;
 inline constexpr size_t kFramedBytesMax = 4096;
 
-// Ids count above these bits, which say who has made them.
+// The low bits of an id identify its owner, and the others are a counter.
 inline constexpr int kIdOwnerBits = 13;
 constexpr uint64_t EntryId(uint64_t frame, uint64_t index) {
   return frame + (index << kIdOwnerBits);
@@ -41,7 +41,7 @@ struct ReplyFrame {
   std::string entries;
 };
 
-// Guarded writes. A replica takes or refuses each by itself.
+// Guarded writes. A replica accepts or rejects each separately.
 struct WriteFrame {
   uint64_t id = 0;
   uint64_t of_epoch = 0;
@@ -51,7 +51,7 @@ struct WriteFrame {
   std::string history;  // see WriteHistory::AddAll
 };
 
-// A write that is neither taken nor refused is pending: it is answered later, or never.
+// A write that is neither accepted nor rejected is pending: it is answered later, or never.
 struct AckFrame {
   static constexpr char kNotTaken = 0, kTaken = 1, kTakenBefore = 2;
 
@@ -62,7 +62,7 @@ struct AckFrame {
   bool heard = false;                     // see Ack
 };
 
-// What a primary tells a replica when transactions are decided: the end of each of their shares.
+// From a primary to a replica: the outcomes of prepared shares.
 struct VerdictFrame {
   std::vector<GroupDecided> shares;
 };

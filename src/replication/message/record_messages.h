@@ -16,38 +16,38 @@
 
 namespace kindred {
 
-// One of each for some keys: most often there is one.
+// One value per key. Usually there is a single key.
 template <typename T>
 using OfKeys = absl::InlinedVector<T, 1>;
 
-// A guarded version is decided if its dot's actor is `actor`, its time is in [from, below), and it
-// is not excepted.
+// A commit watermark. A guarded version is committed if its dot's actor is `actor`, and its time is
+// in [from, below) and not in `exceptions`.
 struct Decided {
   uint64_t actor = 0;
   uint64_t from = 0;
   uint64_t below = 0;
-  std::vector<uint64_t> exceptions;  // times below `below` of which it is not known; sorted
+  std::vector<uint64_t> exceptions;  // times not known to be committed; sorted
   bool operator==(const Decided&) const = default;
 };
 
-// How much has happened at a node that another replica may not know of (replica/changes.h).
+// Change counters: a node's changes that another replica may have missed (replica/changes.h).
 struct Standing {
-  uint64_t life = 0;     // the node's clock when it started: what it counts begins anew with each
+  uint64_t life = 0;     // the node's HLC at its start; a restart resets the counters
   uint64_t changes = 0;  // of its grants' holders, and of records by anything but a guarded write
-  uint64_t missed = 0;   // its guarded writes that are over and that the other has not got
+  uint64_t missed = 0;   // its finished guarded writes that the other replica lacks
   bool operator==(const Standing&) const = default;
 };
 
-// A guarded write of one key, or of several of one vnode as one, which a replica takes all or none
-// of. What is written as one is kept aside until its writer says that it is decided
-// (replica/undecided_groups.h); so is a conclusion.
+// Proposes new versions (Paxos phase 2) for one key, or for several keys of one vnode. A replica
+// accepts all or none. It stores a write of several keys, a prepared share or a recovery write as
+// an undecided group, which is invisible until it is committed (replica/undecided_groups.h).
 struct Guarded {
-  // `change` under the name `dot`, on top of exactly what `base` has seen, which it replaces but
-  // for the siblings in `kept`.
+  // `change` gets the id `dot`. It was computed from the context `base`, and supersedes the
+  // versions in that, except the siblings in `kept`.
   //
-  // Without a change it is a *marker* of a key that was only read: the dot joins the key's context,
-  // and its versions stay. A replica takes it only if it has exactly `base`. Markers are only in
-  // what is kept aside.
+  // Without a change it is a *marker*, which validates a key that was only read: the dot joins the
+  // key's context, and its versions stay. A replica accepts it only if its context equals `base`.
+  // Markers occur only in groups.
   struct Item {
     std::string key;
     Context base;
@@ -57,29 +57,29 @@ struct Guarded {
     uint64_t flushed = 0;       // the flush watermark of the key's database that the writer knew
     bool renamed = false;       // see Version, as for the next
     uint64_t written = 0;
-    bool guarded = true;  // not sent: false where there are no others
+    bool guarded = true;  // not sent; false if there is no other replica
 
     bool is_marker() const { return change.what == Change::What::kNone; }
   };
   uint64_t id = 0;
   OfKeys<Item> items;
   std::optional<Standing> standing = {};  // the writer's
-  // Groups of unknown outcome, by the dot of their first write: the items hold what has become of
-  // them.
+  // The groups of unknown outcome that this write recovers, by their first dots. The items have the
+  // result of adopting or dropping them.
   std::vector<Dot> concluded = {};
-  // The replica may read the keys under a lease that the writer gave: it is to say at once that it
-  // has heard of this.
+  // The replica may hold a read lease from the primary, so it should acknowledge receipt before it
+  // syncs (Ack::heard).
   bool to_reader = false;
   uint64_t of_epoch = 0;
-  // A record key of the own database. Not empty: this is the part of a transaction on keys of
-  // several vnodes, and what stands there says what becomes of it (state/decisions.h).
+  // The key of a commit record (state/decisions.h). If set, this write prepares a share of a
+  // transaction, and that record decides its outcome.
   std::string decision = {};
   std::string history = {};  // extension: HistoryEntry::Encode
 
   bool IsKeptAside() const { return items.size() > 1 || !concluded.empty() || !decision.empty(); }
 };
 
-// Asks a replica for records as they are at one moment.
+// Reads records from a replica, atomically.
 struct Ask {
   static constexpr uint8_t kWithholdingVersion = 31;  // of the peer protocol
 
@@ -89,67 +89,67 @@ struct Ask {
   };
   uint64_t id = 0;
   OfKeys<Item> items;
-  bool step = false;                     // the asker wants to be in step with the replica
-  std::optional<uint64_t> primary = {};  // the actor who asks, as the keys' primary
-  bool hints = false;                    // whom it asks may be none, and is to tell its hints, too
+  bool step = false;                     // requests a Step, to validate the sender's copy
+  std::optional<uint64_t> primary = {};  // the sender's actor, if it reads a write's base
+  bool hints = false;                    // a sloppy read: the receiver includes its hints
   uint64_t of_epoch = 0;
   bool takes_leased = false;      // extension: the asker has no copy of the only key
   uint32_t string_bytes_max = 0;  // extension: see Tell::withheld; 0: no limit
 };
-// What makes a record that is the same here and there stay in step.
+// The replica's state that is needed to validate an equal copy for lease reads.
 struct Step {
   Standing standing;
   uint64_t holder = 0;  // the actor to whom the key's vnode is granted here; 0: nobody
-  bool holds = false;   // that is the teller itself
+  bool holds = false;   // that actor is the sender
 };
 struct Tell {
   struct Item {
     bool same = false;  // the digest was equal: no record comes along
     Record record;
     uint8_t db = 0;        // the key's database,
-    uint64_t flushed = 0;  // and its flush watermark: what the others hold below it is dead
+    uint64_t flushed = 0;  // and its flush watermark, which also deletes other replicas' versions
   };
   uint64_t id = 0;
   OfKeys<Item> items;  // in the order of the question
   std::optional<Step> step = {};
-  bool not_granted = false;  // to the primary who asks: others may still write what this one takes
-  uint64_t clock = 0;        // the teller's, when it looked,
-  uint64_t fence = 0;        // and what it has let go of (maintenance/settler.h)
-  // Groups that write one of the keys, each once, and that the replica keeps without knowing
-  // whether they are decided. Large ones are outlines (replica/undecided_groups.h), as in Nack.
+  bool not_granted = false;  // to Ask::primary: this replica may accept another primary's writes
+  uint64_t clock = 0;        // the sender's HLC at the read
+  uint64_t fence = 0;        // of its tombstone collection (maintenance/settler.h)
+  // The replica's undecided groups that write one of the keys, each once. Large ones are outlines
+  // (replica/undecided_groups.h), as in Nack.
   std::vector<Guarded> undecided = {};
-  bool is_leased = false;  // extension: the teller's lease covers it, so nobody else need be asked
+  bool is_leased = false;  // extension: read under a lease, so this reply alone is enough
   // Extension: so many records had longer strings than the asker wanted. Then there are no items.
   uint32_t withheld = 0;
 };
 
-// Asks another replica for a lease: the right to answer records that are in step with it.
+// Requests a read lease: the right to read validated records locally.
 struct LeaseAsk {
   uint64_t id = 0;
-  Standing known;      // what the asker has heard of it
-  bool lease = false;  // else only what it has not heard is wanted
-  uint64_t epoch = 0;  // who goes by another one gets no lease
+  Standing known;      // the grantor's change counters, as last seen
+  bool lease = false;  // false: only the invalidations are requested
+  uint64_t epoch = 0;  // a request from another epoch gets no lease
 };
-// What the asker has to know, beyond what it was sent, to be up to date in all that the two share;
-// and for how long it will be, as far as it is not told of anything else.
+// A read lease, with the invalidations and watermarks that its holder must apply before using it.
 struct Lease {
   uint64_t id = 0;
   Standing standing;
-  bool all = false;               // the changes since then are not known one by one
-  std::vector<uint32_t> changed;  // vnodes: since what the asker has heard
+  bool all = false;               // invalidates all vnodes, as the changes cannot be listed
+  std::vector<uint32_t> changed;  // vnodes that have changed since LeaseAsk::known
   Decided decided;
   std::vector<uint64_t> flushed;  // watermark of each database
   uint64_t lease_us = 0;          // 0: there is none
-  std::vector<uint32_t> closed;   // vnodes that it leaves out
+  std::vector<uint32_t> closed;   // vnodes that the lease does not cover
 };
 
-// Asks for guarded times: the right to name dots in [from, until) for the keys of these vnodes.
+// Requests grants (Paxos phase 1): the right to write these vnodes with timestamps in [from,
+// until). It is unrelated to the prepare phase of transactions.
 struct Prepare {
   struct Item {
     uint32_t vnode = 0;
     uint64_t from = 0;
     uint64_t until = 0;
-    std::optional<uint64_t> root = {};  // of what the asker holds of it (Stripe::RootOf)
+    std::optional<uint64_t> root = {};  // the sender's Merkle root (Stripe::RootOf)
   };
   uint64_t id = 0;
   uint64_t actor = 0;
@@ -161,22 +161,21 @@ struct Prepared {
     uint32_t vnode = 0;
     uint64_t since = 0;          // granted to the actor without a break since then; 0: refused
     uint64_t refused_below = 0;  // if refused: granted to another below this time
-    bool same = false;           // it had just that root when it granted it
+    bool same = false;           // the Merkle roots were equal at the time of the grant
   };
   uint64_t id = 0;
   std::vector<Item> items;
 };
 
-// An unguarded write, or a copy of what others have: merged as it is.
+// An unguarded write or a repair. The replica merges the record by version vectors.
 struct Replicate {
   uint64_t id = 0;  // 0: no answer wanted
   std::string key;
   Record record;
-  uint64_t as_of = 0;  // the lowest clock of those who have told it
+  uint64_t as_of = 0;  // the lowest HLC of its sources; rejected if below the fence
   uint64_t of_epoch = 0;
 };
-// An unguarded write of which a majority of the key's replicas cannot hear: a node that is none of
-// them keeps it for some that are away (replica/hints.h).
+// A write to a sloppy quorum. A fallback node stores it for unreachable replicas (replica/hints.h).
 struct Hint {
   uint64_t id = 0;
   std::vector<std::string> targets;  // ids of nodes
@@ -187,25 +186,25 @@ struct Hint {
 };
 struct Ack {
   uint64_t id = 0;
-  std::optional<Standing> standing = {};  // the replica's, when it took a guarded write
-  // It has taken the write, and answers nothing older any more, but has not synced it: another ack
-  // will follow.
+  std::optional<Standing> standing = {};  // the replica's, when it accepted a guarded write
+  // The replica has accepted the write and no longer serves the old value, but has not synced it. A
+  // second ack follows the sync.
   bool heard = false;
 };
-struct Nack {  // the write was refused, whole; the record says why
+struct Nack {  // the whole write was rejected
   uint64_t id = 0;
   bool holder_is_another = false;
   uint64_t clock = 0;    // the replica's clock: the next dot has to be later
   uint8_t db = 0;        // the key's database,
   uint64_t flushed = 0;  // and the flush watermark of it that the replica knows
   Record record;
-  std::vector<Guarded> undecided = {};  // that the replica keeps, and the writer did not know
-  bool lacks_base = false;              // it would take the whole value
+  std::vector<Guarded> undecided = {};  // the replica's groups that the write's base lacks
+  bool lacks_base = false;  // it cannot apply the delta or marker, and needs the whole value
 };
 
-// A group that a replica may have kept is decided: it is named by the key and the dot of its first
-// write. With it everything is that it has concluded, also for a replica that has refused it. An
-// aborted share concludes itself.
+// Announces that a group is committed, by the key and dot of its first write. That also ends the
+// groups in `concluded`, even at a replica that rejected this one. An aborted share lists itself
+// there.
 struct GroupDecided {
   std::string key;
   Dot dot;
@@ -223,13 +222,13 @@ struct GroupTell {
   std::optional<Guarded> group = {};  // none: the replica no longer keeps it
 };
 
-// What stands in a decision: all parts of a transaction take effect, or none does.
+// Tells a participant the outcome of a transaction: commit if `done`, else abort.
 struct Verdict {
   std::string decision;
   bool done = false;
 };
 
-// Whether the replica holds the same of a vnode (Stripe::RootOf).
+// Compares Merkle roots (Stripe::RootOf), to validate a whole vnode for lease reads.
 struct StepAsk {
   uint64_t id = 0;
   uint32_t vnode = 0;
@@ -240,7 +239,7 @@ struct StepAsk {
 struct StepTell {
   uint64_t id = 0;
   uint32_t vnode = 0;
-  std::optional<Step> step = {};  // if it does
+  std::optional<Step> step = {};  // set if the roots are equal
 };
 
 // Keeps the number of a message that no linked release sends. It is ignored.

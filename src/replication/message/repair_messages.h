@@ -13,32 +13,31 @@
 
 namespace kindred {
 
-// Whether the replica holds the same of a vnode. `digest` is of all of its slots.
+// Compares a vnode with another replica. `digest` covers all its slots.
 struct DigestAsk {
   uint64_t id = 0;
   uint32_t vnode = 0;
   uint64_t digest = 0;
-  bool fills = false;  // the asker has lost its disk, and wants to know the promises, too
+  bool fills = false;  // the sender is bootstrapping, and requests the promises too
   uint64_t at_epoch = 0;
 };
 struct DigestTell {
-  // What the replica has to keep to beside its records.
+  // The state besides records that a new replica must inherit.
   struct Promises {
     uint64_t holder = 0;            // the actor to whom the vnode is granted; 0: nobody
     uint64_t granted_until = 0;     // up to here
-    uint64_t fence = 0;             // nothing older is taken (maintenance/settler.h)
+    uint64_t fence = 0;             // older writes are rejected (maintenance/settler.h)
     std::vector<uint64_t> flushed;  // watermark of each database
-    std::vector<std::string> kept;  // keys of groups that may be decided
+    std::vector<std::string> kept;  // keys of undecided groups
     bool operator==(const Promises&) const = default;
   };
   uint64_t id = 0;
-  bool is_counting = false;     // it does not know yet
+  bool is_counting = false;     // its digests are still being computed
   std::vector<uint64_t> slots;  // where it differs: the digest of each slot
   std::optional<Promises> promises = {};
   std::vector<TimelineMark> marks = {};  // extension: with these, those of the vnode's replicas
 };
-// What the replica holds otherwise of a part of the ring, which the asker has cut into ranges of
-// record keys.
+// Compares adjacent ranges of record keys with another replica.
 struct RangeAsk {
   struct Range {
     std::string from;     // up to where the next one begins
@@ -54,7 +53,7 @@ struct RangeTell {
     std::string key;
     uint64_t hash = 0;  // of the key and its record; 0: there is none
   };
-  // One that differs, with all that the replica holds of it.
+  // A range that differs, with all the replica's keys in it.
   struct Range {
     uint64_t number = 0;  // its place among those of the question
     std::vector<Item> items;
@@ -62,10 +61,11 @@ struct RangeTell {
   uint64_t id = 0;
   std::string from;  // that of the first range
   std::vector<Range> ranges;
-  std::string next;  // so far the answer goes; empty: that is all
+  std::string next;  // the key at which the reply stops; empty: it is complete
 };
 
-// Whether the replica holds just these records, durably; and whether anybody keeps hints of them.
+// Asks whether a replica durably has exactly these records, and whether any node has hints for
+// them.
 struct SettleAsk {
   struct Item {
     std::string key;
@@ -79,14 +79,14 @@ struct SettleAsk {
 };
 struct SettleTell {
   uint64_t id = 0;
-  std::vector<uint32_t> others;  // which items are not so here
-  uint64_t clock = 0;            // the replica's, when it looked
+  std::vector<uint32_t> others;  // indexes of the items that cannot be collected yet
+  uint64_t clock = 0;            // the sender's HLC after the check
   TimelineMark mark = {};        // extension: the teller's, which covers what it has looked at
 };
-// All replicas hold these records: what is dead of them goes.
+// All replicas have these records, so their tombstones can be collected.
 struct Settle {
   std::vector<SettleAsk::Item> items;
-  uint64_t fence = 0;  // above all clocks of those who have said so
+  uint64_t fence = 0;  // above the HLCs of all nodes that confirmed it
   uint64_t of_epoch = 0;
   std::vector<TimelineMark> marks = {};  // extension: theirs
 };

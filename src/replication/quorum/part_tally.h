@@ -1,6 +1,6 @@
-// The one tally of a frame's shares that have the same decision and the same replicas. A replica
-// nearly always takes all of them in one answer. That is counted here, and the shares are looked at
-// only when they may vote. After any other answer each share counts by itself.
+// One tally for a frame's shares that have the same commit record and replicas. A replica nearly
+// always accepts all of them in one ack. That is counted here, and the shares are visited only when
+// they can vote. After any other reply, each share is counted separately.
 //
 // Part of a SentFrame. Once that is sent, it belongs to the loop of the frame's lane.
 #ifndef KINDRED_QUORUM_PART_TALLY_H_
@@ -20,7 +20,7 @@ struct PartTally {
   std::string decision;
   WriteTally answers;
   absl::InlinedVector<uint16_t, 32> shares = {};  // their indexes in the frame
-  uint64_t sequence = 0;                          // that has the primary's own copies
+  uint64_t sequence = 0;  // of the storage batch with the primary's own copies
   State state = State::kCounting;
   bool awaits_sync = false;
 };

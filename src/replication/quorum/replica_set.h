@@ -55,8 +55,8 @@ class ReplicaSet {
   enum class Mask : uint32_t {};
 
   ReplicaSet() = default;  // nobody
-  // In preference order. `filling`: those of them that do not count yet. `next`: the vnode's
-  // replicas when data has moved; empty: the same. `seats`: see Topology::SeatsOf; 0: the replicas.
+  // In preference order. `filling`: the replicas that are still bootstrapping. `next`: the replicas
+  // after a move; empty: the same. `seats`: see Topology::SeatsOf; 0: the number of replicas.
   ReplicaSet(uint64_t epoch, const PeerList& replicas, const PeerList& filling = {},
              const PeerList& next = {}, uint32_t seats = 0)
       : epoch_(epoch),
@@ -74,39 +74,39 @@ class ReplicaSet {
   }
 
   uint64_t epoch() const { return epoch_; }
-  // All that are sent what is written: also those that are to hold it.
+  // All nodes that receive writes, including the new replicas of a move.
   const Peer* begin() const { return replicas_.begin(); }
   const Peer* end() const { return replicas_.end(); }
   uint32_t size() const { return static_cast<uint32_t>(replicas_.size()); }
   bool Has(Peer peer) const { return replicas_.Has(peer); }
-  // The N of which W and R are some.
+  // The replication factor N.
   uint32_t n() const { return n_; }
-  // It holds the vnode whole.
+  // It has all the vnode's data.
   bool Counts(Peer peer) const { return (BitOf(peer) & holders_) != 0; }
-  // It holds the vnode when data has moved.
+  // It is a replica after the move.
   bool Stays(Peer peer) const { return next_ == 0 ? Has(peer) : (BitOf(peer) & next_) != 0; }
-  // Its word, and its copy, help a quorum.
+  // Its replies count towards a quorum.
   bool Votes(Peer peer) const { return (BitOf(peer) & voters()) != 0; }
-  // It gets what the others hold before it counts; where there will be fewer replicas each of them
-  // does, as a majority of them may lack what one has now.
+  // It must fetch the data before it counts. If N decreases, every remaining replica must, because
+  // a new majority need not intersect an old one.
   bool HasToFill(Peer peer) const {
     const bool gets_fewer = next_ != 0 && Bits(next_) < n_;
     return Has(peer) && (!Counts(peer) || (gets_fewer && (BitOf(peer) & next_) != 0));
   }
-  // The same nodes, dealt in the same epoch, whether they count or not.
+  // The same nodes and epoch, regardless of which are bootstrapping.
   bool IsSameAs(const ReplicaSet& other) const {
     return epoch_ == other.epoch_ && replicas_ == other.replicas_;
   }
   Peer first() const { return replicas_.front(); }
 
-  // Whether these, of which none is named twice, are a strict majority of the replicas; while data
-  // moves, of those that there are and of those that there will be.
+  // Whether these distinct nodes are a majority. During a move, they must be a majority of both the
+  // old and the new replicas.
   bool IsMajority(std::span<const Peer> who) const { return IsMajority(MaskOf(who)); }
   bool IsMajority(Mask who) const {
     return CountIn(holders_, who) >= Majority() &&
            (next_ == 0 || 2 * CountIn(next_ & voters(), who) > Bits(next_));
   }
-  // Whether they are `need` replicas, and a majority if it takes one to be so many.
+  // Whether they are a quorum of `need`. From Majority() upwards, that includes IsMajority.
   bool Suffice(std::span<const Peer> who, uint32_t need) const {
     return Suffice(MaskOf(who), need);
   }
@@ -114,8 +114,8 @@ class ReplicaSet {
     return need < Majority() ? CountIn(holders_, who) >= need
                              : CountIn(voters(), who) >= need && IsMajority(who);
   }
-  // The same for replicas that have taken a write. Beyond a majority the copy of a node that is
-  // being filled is as good as any: it is there when that node is first asked.
+  // The same for replicas that have accepted a write. Beyond a majority, a bootstrapping node
+  // counts too, because it has the write by the time that it serves reads.
   bool SufficeToKeep(std::span<const Peer> who, uint32_t need) const {
     return who.size() >= need && Suffice(who, std::min(need, Majority()));
   }
@@ -123,7 +123,7 @@ class ReplicaSet {
   uint32_t Majority() const { return n_ / 2 + 1; }
   // How many of these have a vote.
   uint32_t Count(std::span<const Peer> who) const { return CountIn(voters(), MaskOf(who)); }
-  // Whether each majority of those that hold the vnode has one of these.
+  // Whether these nodes intersect every majority of the current replicas.
   bool MeetsEachMajority(std::span<const Peer> who) const {
     return CountIn(holders_, MaskOf(who)) + Majority() > n_;
   }
@@ -152,7 +152,7 @@ class ReplicaSet {
   uint64_t epoch_ = 0;
   PeerList replicas_;
   uint32_t n_ = 0;
-  // The first ones hold it: those of them that count, and the others.
+  // The current replicas, which come first: those with all data, and those bootstrapping.
   uint16_t holders_ = 0;
   uint16_t filling_ = 0;
   uint32_t next_ = 0;  // 0: the same

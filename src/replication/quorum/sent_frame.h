@@ -19,8 +19,8 @@ namespace kindred {
 struct SentFrame {
   static constexpr uint32_t kNoSlot = UINT32_MAX;
 
-  // A write is *open* until it is decided or given up; an unguarded one is decided at once. It is
-  // *over* when no replica is left to answer, either.
+  // A write is *open* until it is committed or abandoned; an unguarded one commits at once. It is
+  // *over* when, in addition, no reply is outstanding.
   enum class State : uint8_t { kOpen, kDecided, kAbandoned, kOver };
   struct Write {
     const WriteQuorum* quorum = nullptr;
@@ -35,7 +35,7 @@ struct SentFrame {
     // cut off.
     uint32_t unanswered = quorum->sent, lacking = quorum->spared;
     State state = State::kOpen;
-    uint8_t sweeps = 0;  // that have found it ended, and not answered by all
+    uint8_t sweeps = 0;  // that found it ended, with replies outstanding
   };
   struct Key {
     uint32_t bucket = 0;  // see Changes::HasUndecided
@@ -60,7 +60,7 @@ struct SentFrame {
   absl::InlinedVector<Write, 1> writes;
   absl::InlinedVector<Key, 1> keys;
   std::string key_bytes;
-  size_t over = 0;  // guarded by Changes: so many writes are
+  size_t over = 0;  // writes in state kOver; guarded by Changes
   std::atomic<bool> has_ack = false;
   std::atomic<bool> is_sent = false;  // until then other loops read nothing else of it
 };

@@ -1,7 +1,7 @@
-// The hints that this node stores as a *stand-in* of a sloppy quorum: records of unguarded writes
-// that could not reach a majority of their replicas. They are separate from its own records, so
-// that they never pass for a replica's answer. A hint stays in memory and on disk until its target
-// has it durably (maintenance/hint_keeper.h).
+// The hints that this node stores as a fallback node of a sloppy quorum: records of unguarded
+// writes that could not reach a majority of their replicas. They are separate from its own records,
+// so that they never pass for a replica's answer. A hint stays in memory and on disk until its
+// target has it durably (maintenance/hint_keeper.h).
 //
 //   column hints := [node id, 40 bytes][record key] -> format:u8 flags:u8 since:u64 record
 //   flags        := bit 0: no replica had it, either
@@ -48,7 +48,7 @@ class Hints {
     Record record;       // empty: there is none
     uint64_t after = 0;  // sequence
   };
-  // Of one node for which something is kept.
+  // Statistics of one target's hints.
   struct Figures {
     std::string target;
     uint64_t hints = 0;
@@ -56,7 +56,7 @@ class Hints {
     uint64_t since_ms = 0;  // when the first of them came, by the cluster's time
   };
 
-  // Takes over what an earlier life has kept. `store` outlives it.
+  // Loads the stored hints. `store` outlives it.
   Hints(Store& store, const Limits& limits);
 
   // Whether an entry of the column `hints` decodes.
@@ -64,26 +64,25 @@ class Hints {
   // Its record key and its record. REQUIRES: it does
   static std::pair<std::string, Record> DecodeEntry(const Entry& entry);
 
-  // Merges a record into what is kept of the key for these nodes. Returns the sequence of all that
-  // is kept; nothing: it is refused, and nothing has changed. `epoch`: by which this node stands
-  // in.
+  // Merges a record into the key's hints for these targets. Returns the sequence that makes them
+  // durable; nothing: it is rejected. `epoch`: the one in which this node is a fallback.
   std::optional<uint64_t> Keep(std::span<const std::string> targets, const std::string& key,
                                const Record& record, bool is_only_copy, uint64_t time_ms,
                                uint64_t epoch = 0);
-  // What is kept of the key for one node is kept for these instead, however much there is.
+  // Moves a hint to other targets, regardless of the size limit.
   void Readdress(const std::string& target, const std::string& key,
                  std::span<const std::string> targets);
-  // What is kept of the key for anybody.
+  // The key's hints for all targets, merged.
   Told Of(std::string_view key) const;
   bool Has(std::string_view key) const { return !IsEmpty() && !Of(key).record.empty(); }
-  // The first key of which something is kept and `is_it`.
+  // The first key with a hint that satisfies `is_it`.
   std::optional<std::string> FindKey(const std::function<bool(std::string_view)>& is_it) const;
   bool IsEmpty() const { return count_.load(std::memory_order_acquire) == 0; }
 
-  // This node is about to say that it keeps nothing of some key: what was named before `time`, and
-  // is still on its way, must not make that untrue.
+  // Rejects hints older than `time` from now on. This node is about to report that it has no hint
+  // for a key, and a hint in flight must not make that false.
   void RefuseBefore(uint64_t time);
-  // Nor must a loop that still goes by an earlier epoch.
+  // The same for hints from a loop that still uses an earlier epoch.
   void RefuseBeforeEpoch(uint64_t epoch);
   // Of the last change: when that is durable no crash brings back what has been dropped.
   uint64_t sequence() const { return sequence_.load(std::memory_order_acquire); }
@@ -91,13 +90,13 @@ class Hints {
   // --- delivery
 
   std::vector<std::string> Targets() const;
-  // The first one for the node behind this key.
+  // The target's first hint after this key.
   std::optional<Due> Next(std::string_view target, std::string_view after) const;
-  // It is delivered, unless it has changed since.
+  // Removes a delivered hint, unless it has changed since.
   void Drop(std::string_view target, std::string_view key, uint64_t number);
-  // Lets go of what has waited for too long.
+  // Drops expired hints.
   void GiveUpLate(uint64_t time_ms);
-  // Versions of the database up to `time` are dead.
+  // Deletes the database's versions up to `time`.
   void Flush(uint8_t db, uint64_t time);
 
   std::vector<Figures> figures() const;

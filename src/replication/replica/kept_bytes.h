@@ -20,17 +20,17 @@ namespace kindred {
 
 class KeptBytes {
  public:
-  void Begin();  // anew, with nothing
+  void Begin();  // restarts from zero
   void Stop();
-  // Whether changes are to be told.
+  // Whether OnChange has to be called.
   bool follows() const { return follows_; }
 
   // A record becomes larger or smaller with `batch`.
   void OnChange(std::string_view record_key, uint8_t db, size_t before, size_t after, Batch* batch);
   void Flush(uint8_t db);
 
-  // Of the walk: what a record counts for, and that all keys below this one are counted; empty: it
-  // has ended.
+  // For the scan: Count adds a record. Pass says that all keys below `next_key` are counted; empty:
+  // the scan has ended.
   void Count(uint8_t db, size_t bytes) { Add(db, static_cast<int64_t>(bytes)); }
   void Pass(std::string_view next_key);
 

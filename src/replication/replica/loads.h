@@ -17,12 +17,12 @@ namespace kindred {
 
 class Loads {
  public:
-  // Returns what End wants to know.
+  // Returns the ticket for End.
   uint64_t Begin(std::string_view key);
 
   void OnChange(std::string_view key);
 
-  // Whether what has arrived is what the store has.
+  // Whether the loaded record is still current.
   bool End(std::string_view key, uint64_t ticket);
 
  private:
@@ -30,7 +30,7 @@ class Loads {
     uint64_t loads = 0;
     uint64_t changes = 0;
   };
-  absl::flat_hash_map<uint64_t, Key> keys_;  // by hash: two that meet cost a load more
+  absl::flat_hash_map<uint64_t, Key> keys_;  // by hash; a collision costs an extra load
 };
 
 }  // namespace kindred

@@ -11,10 +11,10 @@
 
 namespace kindred {
 
-// What makes the stored form of `after` of that of `before`. Nothing: it is to be written whole.
-// That is also so now and then for a small change, as a reader of the record has to go through all
-// patches since: on average when these are as large as the record.
-// `page_delta`, if any, makes the page of `after` of that of `before`.
+// The patch from the stored form of `before` to that of `after`. Nothing: write the whole record. A
+// reader must apply all patches, so even a small change is sometimes written whole: on average when
+// the patches add up to the record's size.
+// `page_delta`, if any, turns the page of `before` into that of `after`.
 std::optional<std::string> PatchBetween(const Record& before, const Record& after,
                                         const Change* page_delta = nullptr);
 

@@ -15,7 +15,7 @@ namespace kindred {
 bool IsValidMessage(const Message& message);
 bool IsValidWrite(const Guarded& write);
 
-// For a group of writes that a replica keeps aside: it holds whole values only.
+// For an undecided group, which must have only whole values.
 bool IsValidKeptGroup(const Guarded& group);
 // The same, but its changes may be deltas.
 bool HasValidItems(const Guarded& group);
