@@ -251,7 +251,7 @@ void Seeker::LookAtJoin(const Turn& turn) {
       joins_ = kSelf;
       trouble_ = members.join_failure().Text();
       may_be_member_ = members.join_failure().is_unknown;
-      // What others are busy with passes; what else is wrong does not.
+      // Only a transient failure is retried.
       if (!members.join_failure().is_transient) state_ = State::kRefused;
       try_at_ms_ = turn.now_ms + kPauseMsMin + random_.Below(kPauseMsMin);
       return;

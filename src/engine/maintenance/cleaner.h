@@ -49,7 +49,7 @@ class Cleaner {
   uint32_t vnode_ = 0;       // the next one, and where in it
   std::string from_;
   uint64_t as_of_ = 0;        // sequence of the page
-  bool leaves_some_ = false;  // somebody is working with it: it is looked at again
+  bool leaves_some_ = false;  // some records were in use, so another pass is needed
 };
 
 }  // namespace kindred

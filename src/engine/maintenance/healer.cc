@@ -311,8 +311,7 @@ bool Healer::IsCounting() const {
   return std::ranges::any_of(walks_, [](const Walk& walk) { return !walk.counts.empty(); });
 }
 
-// What an older version has written lacks the times at which keys expire. Where that is so a vnode
-// is counted anew, one after the other.
+// Counts stored by older releases lack expiry times. Such vnodes are recounted, one at a time.
 void Healer::CountUntimed() {
   for (; timed_stripes_ < deps_.stripes.size(); ++timed_stripes_) {
     std::optional<uint16_t> slot;

@@ -30,7 +30,7 @@ class KeptCounter {
   };
   explicit KeptCounter(const Deps& deps);
 
-  // `wanted`: somebody has to know.
+  // `wanted`: the totals are needed.
   void OnTick(bool wanted, const Turn& turn);
   // The estimate has turned out to be wrong.
   void CountAnew() { is_begun_ = false; }

@@ -77,7 +77,7 @@ class RangeStream {
 
   // It begins with the next call that has a turn.
   void Add(uint64_t id, Range range);
-  // Ends all, without a word.
+  // Ends all streams, without reporting their end.
   void Clear();
   // Some stream runs, or has a moment ago.
   bool IsActive(uint64_t now_ms) const { return !streams_.empty() || now_ms < active_until_ms_; }

@@ -27,7 +27,7 @@ struct Settings {
   uint64_t hedge_ms_min = 10;   // a hedge is never sent sooner
   uint64_t hedge_ms_max = 100;  // nor later
   uint64_t heartbeat_ms = 250;
-  uint64_t suspect_after_ms = 600;  // without a word on a link
+  uint64_t suspect_after_ms = 600;  // of silence on a link
   uint64_t grant_ms = 2000;         // how far ahead guarded times are asked for, at most,
   uint64_t grant_first_ms = 100;    // and after a take-over
   uint64_t grant_tenure_ms = 100;   // so long a vnode is left to a node that took it from us

@@ -476,8 +476,8 @@ void KeyReader::Tick(Reading& reading, const Turn& turn) {
   if (turn.now_ms < reading.hedge_at_ms) return;
   const uint32_t expected = read.expected();
   AskMore(reading, 1, turn);
-  // Who has just joined may not have known of it when he was asked. Answers to the first question
-  // are worth nothing then, so it waits longer each time.
+  // A joining node may not have known the new topology when it was asked. Asking again discards the
+  // earlier replies, so the delay grows each time.
   const uint64_t again_ms = read.asked_ms() + AskAgainMs(reading.attempt, *turn.view);
   const bool is_to_ask_again =
       turn.view->topology().is_moving() && read.expected() == expected && turn.now_ms >= again_ms;

@@ -263,7 +263,7 @@ void Router::OnRan(Route& route, JobResult&& result, const Turn& turn) {
   if (result.failure.reason == FailureReason::kNeedsAllSites &&
       std::exchange(route.job.is_plain, false))
     route.job.ExplainNoQuorum(*turn.view);
-  // Who was asked may go by a later epoch, of which this node hears in a moment.
+  // The target may be in a later epoch, which this node will learn soon.
   const uint64_t epoch = turn.view->dealt_epoch();
   const bool is_behind = result.failure.epoch > epoch || deps_.cluster.is_replaced();
   Retry(route, is_behind ? epoch : 0, turn);

@@ -63,7 +63,7 @@ class InfoCounters {
   uint64_t scrubbed_bytes() const { return scrubbed_bytes_.load(std::memory_order_relaxed); }
   void NoteWrongDigest() { wrong_digests_.fetch_add(1, std::memory_order_relaxed); }
   uint64_t wrong_digests() const { return wrong_digests_.load(std::memory_order_relaxed); }
-  // Keys that were let go of here (maintenance/settler.h).
+  // Keys whose tombstones were collected here (maintenance/settler.h).
   void NoteSettled(size_t n) { settled_keys_.fetch_add(n, std::memory_order_relaxed); }
   uint64_t settled_keys() const { return settled_keys_.load(std::memory_order_relaxed); }
 

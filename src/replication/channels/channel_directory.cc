@@ -60,7 +60,7 @@ std::vector<Peer> ChannelDirectory::PeersInterestedIn(uint32_t events) const {
   return peers;
 }
 
-// A node's loops tell of them on links of their own, so an older word may come later.
+// Each loop of a node has its own link, so updates can arrive out of order.
 void ChannelDirectory::SetInterestsLocked(Peer peer, const EventInterests& interests) {
   EventInterests& known = interests_[peer];
   if (interests.version > known.version) known = interests;

@@ -53,8 +53,8 @@ class TopologyPaxos {
 
   const Vote& vote() const { return vote_; }
 
-  // Somebody asks, this node itself among them. The vote has to be durable before the answer
-  // leaves, or is given to OnTell here.
+  // The acceptor, also for this node's own proposals. The vote has to be durable before the answer
+  // is sent, or passed to OnTell here.
   FoundTell OnAsk(const FoundAsk& ask);
 
   // This node asks anew; what it had asked before is void.

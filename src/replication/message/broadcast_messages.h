@@ -20,9 +20,8 @@ struct RosterTell {
   uint64_t id = 0;
   std::string roster;  // Roster::Encode
 };
-// What a client has said of scripts: that it has loaded some, that all are to be forgotten, that
-// one that does not end is to be stopped; or has changed of the users or the functions (then the
-// text is the roster).
+// Broadcasts a load, flush or kill of scripts, or a change of the users or functions. For the
+// latter, the text is the roster.
 struct ScriptNews {
   enum class What : uint8_t { kLoaded = 0, kFlushed = 1, kKilled = 2, kRoster = 3 };
   uint64_t id = 0;

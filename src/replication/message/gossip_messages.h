@@ -41,7 +41,7 @@ struct BasicHeartbeat {
   std::optional<RosterVersion> roster;  // of a member that has more than the first
   uint64_t addresses = 0;               // Topology::AddressDigest
   Clocks clocks = {};
-  bool refuses_writes = false;  // the disk of who tells it
+  bool refuses_writes = false;  // because of the sender's disk
   uint64_t parts_from_ms = 0;   // it keeps no part of an earlier transaction (state/decisions.h)
   SyncState sync_state = {};    // extension of version 31, on the links of loop 0
 };

@@ -84,9 +84,9 @@ struct SuccessorTell {
   FoundTell tell;
   uint64_t at_epoch = 0;
 };
-// What the member that runs joins has the others do before it installs the next topology. If one is
-// replaced they suspend their leases, and tell whether they reach that one. Else writes wait, and
-// the answer does until those are over that have begun.
+// Sent by the coordinator of a join before it installs the next topology. If a member is replaced,
+// the receiver suspends its leases and reports whether it reaches that member. Otherwise it pauses
+// new writes, and replies when those in flight have ended.
 struct Freeze {
   uint64_t id = 0;
   std::string gone = {};  // the id of the one who is replaced

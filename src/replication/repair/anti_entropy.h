@@ -81,8 +81,7 @@ class AntiEntropy {
     virtual void EndStreams() {}
     // A key of which the peer has this record, and this node another one.
     virtual void Mend(const RangeTell::Item& theirs) = 0;
-    // What the peer keeps to in a vnode that it has told of; only a node that has lost its disk is
-    // told.
+    // Adopts the peer's grant, fence and flush watermarks. Only a bootstrapping node gets them.
     virtual void Heed(uint32_t /*vnode*/, const DigestTell::Promises& /*promises*/) {}
     // There is as much to mend as can be for now; and nothing is left of it.
     virtual bool IsBusy() const = 0;
