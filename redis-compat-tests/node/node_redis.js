@@ -207,8 +207,9 @@ function casesFor(library, resp) {
   // Only RESP3 has messages that can come at any time.
   if (resp === 3) cases['a cache in the client'] = async (client) => {
     const cache = new library.BasicClientSideCache({ttl: 0, maxEntries: 100});
+    // Before tracking begins, or its invalidation could arrive between the two reads.
+    await client.set(key('k'), 'first');
     await withClient({clientSideCache: cache}, async (reader) => {
-      await client.set(key('k'), 'first');
       assert.equal(await reader.get(key('k')), 'first');
       assert.equal(await reader.get(key('k')), 'first');
       assert.equal(cache.stats().hitCount, 1);

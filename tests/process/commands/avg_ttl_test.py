@@ -2,12 +2,13 @@
 
 import os
 import re
+import time
 
 from kindred import Cluster, Server, free_port, info, run, wait_until
 
 HOUR_MS = 3_600_000
-# Between a command and INFO, and what a mean is rounded by.
-SLACK_MS = 10_000
+# For rounding, and the difference between the nodes' clocks.
+SLACK_MS = 1000
 
 
 def keyspace(server, db=0):
@@ -17,12 +18,13 @@ def keyspace(server, db=0):
                                                 text).groups()))
 
 
-def expect(servers, keys, expires, avg_ms):
-    """Soon, on all of them."""
+def expect(servers, begun, keys, expires, avg_ms):
+    """Soon, on all of them. All times to live were set after `begun`."""
     def told(server):
         found = keyspace(server)
+        passed_ms = 1000 * (time.monotonic() - begun)
         return (found is not None and found[:2] == (keys, expires)
-                and avg_ms - SLACK_MS <= found[2] <= avg_ms)
+                and avg_ms - passed_ms - SLACK_MS <= found[2] <= avg_ms)
 
     for server in servers:
         wait_until(lambda s=server: told(s), 10.0, f"{keys}, {expires}, {avg_ms} is told")
@@ -30,27 +32,28 @@ def expect(servers, keys, expires, avg_ms):
 
 def follow(servers, restart):
     """What happens to keys in their lives, each time with what is to be told then."""
+    begun = time.monotonic()
     with servers[0].client() as client:
         assert client.pipeline([("set", f"k:{i}", "v", "px", HOUR_MS) for i in range(100)]) == ["OK"] * 100
         client("set", "stays", "v")
-        expect(servers, 101, 100, HOUR_MS)
+        expect(servers, begun, 101, 100, HOUR_MS)
         client.pipeline([("set", f"k:{i}", "w", "px", 3 * HOUR_MS) for i in range(50)])
-        expect(servers, 101, 100, 2 * HOUR_MS)
+        expect(servers, begun, 101, 100, 2 * HOUR_MS)
         client.pipeline([("persist", f"k:{i}") for i in range(50)])
-        expect(servers, 101, 50, HOUR_MS)
+        expect(servers, begun, 101, 50, HOUR_MS)
         client.pipeline([("del", f"k:{i}") for i in range(50)])
         client.pipeline([("pexpire", f"k:{i}", 5 * HOUR_MS) for i in range(50, 75)])
-        expect(servers, 51, 50, 3 * HOUR_MS)
+        expect(servers, begun, 51, 50, 3 * HOUR_MS)
         client.pipeline([("pexpire", f"k:{i}", 200) for i in range(75, 100)])
-        expect(servers, 26, 25, 5 * HOUR_MS)
+        expect(servers, begun, 26, 25, 5 * HOUR_MS)
     for kill in (False, True):
         restart(kill)
-        expect(servers, 26, 25, 5 * HOUR_MS)
+        expect(servers, begun, 26, 25, 5 * HOUR_MS)
     with servers[0].client() as client:
         assert client("flushall") == "OK"
         wait_until(lambda: all(keyspace(server) is None for server in servers), 10.0, "all is gone")
         client("set", "k", "v", "px", HOUR_MS)
-        expect(servers, 1, 1, HOUR_MS)
+        expect(servers, begun, 1, 1, HOUR_MS)
 
 
 def test_one_node(directory):
@@ -80,9 +83,10 @@ def test_three_nodes(directory):
 def test_keys_that_other_nodes_hold_are_among_them(directory):
     cluster = Cluster(directory, 3, ("--replicas", 1, "--write-quorum", "QUORUM",
                                      "--read-quorum", "QUORUM")).start()
+    begun = time.monotonic()
     with cluster[0].client() as client:
         client.pipeline([("set", f"k:{i}", "v", "px", HOUR_MS) for i in range(100)])
-    expect(cluster, 100, 100, HOUR_MS)
+    expect(cluster, begun, 100, 100, HOUR_MS)
 
 
 if __name__ == "__main__":

@@ -4,7 +4,8 @@ restarted or joined, and never for a key that lives."""
 import collections
 import time
 
-from kindred import Cluster, ReplyError, SLOWNESS, Server, free_port, info, run, wait_until
+from kindred import (Cluster, ReplyError, SLOWNESS, Server, check_time, free_port, info, run,
+                     wait_until)
 
 OPTIONS = ("--threads", 2, "--vnodes", 64, "--notify-keyspace-events", "Exe",
            "--request-timeout-ms", int(1000 * SLOWNESS))
@@ -87,10 +88,14 @@ def test_they_wait_for_a_majority(directory):
 def test_a_node_that_has_missed_a_write_tells_nothing_of_a_key_that_lives(directory):
     cluster = Cluster(directory, options=OPTIONS).start()
     listener = Listener(cluster[0])
+    begun = time.monotonic()
     write(cluster[0], KEYS + ["clock"], 2500 * SLOWNESS, 2500 * SLOWNESS)
     assert cluster[1].stop() == 0
     with cluster[0].client() as client:
-        assert set(client.pipeline([("persist", key) for key in KEYS])) == {1}
+        replies = set(client.pipeline([("persist", key) for key in KEYS]))
+    if replies in ({0}, {0, 1}):  # That is the right reply only once their time is over.
+        check_time(time.monotonic() - begun, 2.5 * SLOWNESS, "the set-up")
+    assert replies == {1}, replies
     wait_until(listener.take, 10.0, "their first time is over")
     cluster[1].start()
     expect_once(cluster.wait_ready(), [listener], ["clock"])

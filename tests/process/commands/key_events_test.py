@@ -19,10 +19,12 @@ def test_each_event_is_heard_once_at_every_node(directory):
         assert listener("psubscribe", "__keyevent@0__:*")[0] == b"psubscribe"
     keys = [f"key:{number}" for number in range(60)]
     with cluster[1].client() as client:
-        client.pipeline([("set", key, "v", "px", 300) for key in keys])
+        client.pipeline([("set", key, "v", "px", 300) for key in keys if key != "key:1"])
         client("get", "nothing")
         client("eval", "redis.call('incr', KEYS[1]) redis.call('del', KEYS[1])", 1, "counter")
-        client("rename", "key:1", "key:one")  # in most cases of another node
+        # It cannot expire between the two. In most cases the new name is of another node.
+        renaming = [("multi",), ("set", "key:1", "v", "px", 300), ("rename", "key:1", "key:one"), ("exec",)]
+        assert client.pipeline(renaming)[-1] == ["OK", "OK"]
     for listener in listeners:
         heard = events_of(listener, 2 * len(keys) + 1 + 2 + 2 + len(keys))
         named = {name: sorted(key for channel, key in heard if channel == f"__keyevent@0__:{name}")

@@ -260,7 +260,8 @@ def test_five_thousand_connections(directory):
     with unharmed(server) as before:
         clients = [Client(faces(server)[number % 2], timeout=30.0) for number in range(count)]
         is_well(server)
-        assert int(info(server, "clients")["connected_clients"]) == count + 1
+        wait_until(lambda: int(info(server, "clients")["connected_clients"]) == count + 1,
+                   what="each loop has seen its clients come and go")
         for number, client in enumerate(clients):
             client.send("set", f"key:{number}", number)
         assert all(client.read() == "OK" for client in clients)

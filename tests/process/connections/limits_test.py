@@ -46,6 +46,7 @@ class Bystander:
 
     def __init__(self, server):
         self.client = server.client()
+        self.client("ping")  # counted from now on
         self.slowest = 0.0
         self.stop = threading.Event()
         self.thread = threading.Thread(target=self.ask)

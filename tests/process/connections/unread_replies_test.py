@@ -149,11 +149,18 @@ def test_nobody_waits_for_who_never_reads(directory):
     server = one_server(directory, "--maxmemory-clients", "1gb")
     with server.client() as rude:
         rude("set", "large", b"x" * MIB)
-        sender = threading.Thread(target=write_without_reading,
-                                  args=(rude, Client.encode("get", "large"), 3.0 * SLOWNESS))
+
+        def unread_bytes():
+            return int(info(server, "clients")["client_recent_max_output_buffer"])
+
+        def pile_up():
+            write_without_reading(rude, Client.encode("get", "large"), 3.0 * SLOWNESS)
+            wait_until(lambda: unread_bytes() > 256 * MIB, 30.0, "the replies are made")
+
+        sender = threading.Thread(target=pile_up)
         sender.start()
         slowest = slowest_answer(server, sender)
-        waiting = int(info(server, "clients")["client_recent_max_output_buffer"])
+        waiting = unread_bytes()
         print(f"    {waiting / MIB:.0f} MiB wait for it, another client waited "
               f"{slowest * 1000:.0f} ms at most")
         assert waiting > 256 * MIB
@@ -207,7 +214,7 @@ def test_the_limit_can_be_changed_and_seen(directory):
         assert evicted(server) == 0
         admin("config", "set", "maxmemory-clients", "10mb")
         wait_until(lambda: evicted(server) == 1, what="it is disconnected")
-        assert admin("ping") == "PONG"
+        wait_until(lambda: b"name=rude" not in admin("client", "list"), what="it is forgotten")
         assert int(info(server, "memory")["mem_clients_normal"]) < MIB
 
 
