@@ -80,7 +80,8 @@ def test_a_cache_that_fills_forgets_what_nobody_reads(directory):
         assert client("exists", *HOT) >= 0.98 * len(HOT)
         size = client("dbsize")
         assert 4_300 < size < 5_000, size
-        assert evicted(server) == 20_000 + len(HOT) - size
+        wait_until(lambda: evicted(server) == 20_000 + len(HOT) - client("dbsize"), 5.0,
+                   "the last evictions are counted")
         # The limit may be changed at any time, also to none.
         client("config", "set", "maxmemory", "2mb")
         wait_until(lambda: kept(server) <= 2 * MIB, 5.0)
@@ -91,7 +92,8 @@ def test_a_cache_that_fills_forgets_what_nobody_reads(directory):
 
 
 def test_what_does_not_fit_is_refused(directory):
-    server = one_server(directory)
+    # Under a first limit, writes would be accepted until the data is counted.
+    server = one_server(directory, "--maxmemory", "1gb")
     refused = "OOM command not allowed when used memory > 'maxmemory'."
     with server.client() as client:
         client.pipeline([("set", f"key:{number}", VALUE) for number in range(3_000)])
@@ -146,11 +148,16 @@ def check_that_freed_room_is_usable_at_once(directory, nodes):
                "--suspect-after-ms", 10_000)
     cluster = Cluster(directory, nodes, options).start()
     clients = [server.client() for server in cluster]
+    for client in clients:  # A node waits only 10 ms for a deletion that it has not got yet.
+        client("consistency", "w", "all")
     shrink = "for _, key in ipairs(KEYS) do redis.call('del', key) redis.call('set', key, 1) end"
-    ways = [
-        lambda keys: [("del", *keys)],
+    before_the_reply = [
         lambda keys: [("unlink", key) for key in keys[:15]],
         lambda keys: [("flushall",)],
+    ]
+    # Replicas apply the commit of a transaction, and expiry, after the reply.
+    ways = before_the_reply + [
+        lambda keys: [("del", *keys)],
         lambda keys: [("multi",), ("del", *keys), ("exec",)],
         lambda keys: [("eval", shrink, len(keys), *keys)],
         lambda keys: [("pexpire", key, 30) for key in keys] + [("debug", "sleep", 0.05)],
@@ -161,7 +168,11 @@ def check_that_freed_room_is_usable_at_once(directory, nodes):
         keys = fill_until_refused(client)
         # Without eviction the limit is passed by no more than the writes that are under way.
         assert 100 <= len(keys) <= 115, len(keys)
-        if number < len(ways):  # in one pipeline
+        if nodes > 1 and way not in before_the_reply:
+            replies = client.pipeline(way(keys))
+            wait_until(lambda: max(map(kept, cluster)) < MIB / 2, what="all replicas have applied it")
+            replies += other.pipeline([("set", "new", 1)])
+        elif number < len(ways):  # in one pipeline
             replies = client.pipeline([*way(keys), ("set", "new", 1)])
         else:
             replies = client.pipeline(way(keys)) + other.pipeline([("set", "new", 1)])
