@@ -115,7 +115,7 @@ def test_a_log_may_be_in_a_new_data_directory(directory):
     data = os.path.join(directory, "node")
     server = Server(data, free_port(), "--logfile", os.path.join(data, "node.log"))
     server.start().wait_ready()
-    assert "ready: port" in read(os.path.join(data, "node.log"))
+    wait_until(lambda: "ready: port" in read(os.path.join(data, "node.log")), what="it is logged")
     assert server.stop() == 0
 
 

@@ -49,6 +49,7 @@ def test_no_write_is_lost_while_its_key_moves(directory):
 
     pusher, moved = threading.Thread(target=push), []
     pusher.start()
+    wait_until(lambda: pushed, what="the key exists")
     for _ in range(60):
         if migrate(client, redis.port, "list", "replace") == "OK":
             moved += target("lrange", "list", 0, -1)

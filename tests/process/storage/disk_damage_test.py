@@ -4,7 +4,7 @@ refuses to start, and `kindred salvage` keeps all that is whole. What a crash le
 import os
 import shutil
 
-from kindred import Server, free_port, run, run_binary
+from kindred import Server, free_port, run, run_binary, wait_until
 
 WRITES = 100
 RECYCLED_TYPE = 5  # one bit away from the type of a whole group
@@ -92,6 +92,7 @@ def test_damage_after_an_orderly_end_is_told(directory):
     server.start().wait_ready()
     assert values(server) == [b"value:20" if number == 20 else f"again:{number}".encode()
                               for number in range(WRITES)]
+    wait_until(lambda: " ready: " in server.log_text().splitlines()[-1], what="the start is logged")
     assert "was not shut down cleanly" in server.log_text().splitlines()[-2]
 
 
