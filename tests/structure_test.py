@@ -111,7 +111,7 @@ class ProtocolPage(unittest.TestCase):
     def names_in(self, column, pattern=r"`(\w+)`"):
         names = []
         for row in table_rows(ROOT / "docs/internals/protocol.md"):
-            if row.get(column, "") not in ("", "none"):
+            if row.get(column):
                 self.assertRegex(row[column], pattern)
                 names += re.findall(pattern, row[column])
         self.assertTrue(names, column)
@@ -119,10 +119,20 @@ class ProtocolPage(unittest.TestCase):
 
     def test_each_assertion_is_in_its_file(self):
         for name, condition in self.names_in("assertion", r"`([\w/.]+)`: `(.+?)`"):
+            if name.startswith("sim/"):
+                self.assertRegex((TESTS / name).read_text(), rf"(?m)^\w.*\b{condition}\(")
+                continue
             code = " ".join(word for file in SOURCES.glob(f"*/{name}")
                             for word in file.read_text().split())
             checks = re.findall(r"CHECK\([^;]*", code)
             self.assertTrue(any(condition in check for check in checks), (name, condition))
+
+    def test_each_assertion_of_the_simulator_is_tripped_by_its_first_sabotage(self):
+        tripped = re.findall(r'Breach{(\d+), "(\w+)"', (TESTS / "sim/assertions_test.cc").read_text())
+        for row in table_rows(ROOT / "docs/internals/protocol.md"):
+            self.assertNotEqual(row.get("assertion"), "")
+            if row.get("assertion", "").startswith("`sim/"):
+                self.assertIn((row[""], row["sabotage"].split("`")[1]), tripped)
 
     def test_each_sabotage_exists_and_is_run(self):
         variants = (TESTS / "sim/variants.h").read_text()

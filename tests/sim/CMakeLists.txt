@@ -2,7 +2,7 @@ add_library(kindred_sim_world STATIC
   run.cc swarm.cc world.cc workload.cc siblings.cc flushes.cc groups.cc pipelines.cc pipelined_client.cc key_pairs.cc
   batches.cc user_changes.cc open_calls.cc collections.cc job_queue.cc element_registers.cc carts.cc copies.cc trims.cc
   transactions.cc locks.cc steady_clients.cc hinted_writes.cc lincheck.cc lincheck_register.cc
-  serializability.cc dependency_graph.cc rest.cc store_history.cc
+  serializability.cc dependency_graph.cc rest.cc store_history.cc invariants.cc
   world_partitions.cc world_clients.cc local_keys.cc costs.cc exact_clients.cc operator.cc documents.cc)
 target_link_libraries(kindred_sim_world PUBLIC kindred_test_cluster PRIVATE kindred_server)
 

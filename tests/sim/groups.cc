@@ -47,7 +47,7 @@ void GroupsCheck::OnReply(uint64_t number, Outcome outcome, const ReplyNode& rep
   if (event.kind == Kind::kRead) CheckRead(event, reply);
   if (event.kind != Kind::kIncr) return;
   if (reply.items.size() != 2 || NumberOf(reply.items[0]) != NumberOf(reply.items[1])) {
-    wrong_ = "two counters that are one have parted";
+    torn_ = "two counters that are one have parted";
     return;
   }
   CheckNumber(event, NumberOf(reply.items[0]));
@@ -59,14 +59,14 @@ void GroupsCheck::CheckRead(const Event& read, const ReplyNode& reply) {
     return;
   }
   const int64_t a = NumberOf(reply.items[0].items[0]), b = NumberOf(reply.items[0].items[1]);
-  if (a != b) wrong_ = "read " + std::to_string(a) + " and " + std::to_string(b) + " at one moment";
+  if (a != b) torn_ = "read " + std::to_string(a) + " and " + std::to_string(b) + " at one moment";
   CheckNumber(read, a);
   const bool c = Exists(reply.items[1]), d = Exists(reply.items[2]);
-  if (c && d) wrong_ = "what was moved is in both places";
+  if (c && d) torn_ = "what was moved is in both places";
   const bool put = std::any_of(events_.begin(), events_.end(), [&](const Event& event) {
     return event.kind == Kind::kPut && event.outcome == Outcome::kDone && event.end < read.start;
   });
-  if (put && !c && !d) wrong_ = "what was moved is in no place";
+  if (put && !c && !d) torn_ = "what was moved is in no place";
 }
 
 void GroupsCheck::CheckNumber(const Event& event, int64_t number) {

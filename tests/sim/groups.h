@@ -28,7 +28,9 @@ class GroupsCheck {
   // `reply`: of a group that was done.
   void OnReply(uint64_t event, Outcome outcome, const ReplyNode& reply, uint64_t now_us);
   // Says what is wrong; empty: nothing.
-  const std::string& Wrong() const { return wrong_; }
+  const std::string& Wrong() const { return torn_.empty() ? wrong_ : torn_; }
+  // The same, if a client has seen only a part of a group.
+  const std::string& torn() const { return torn_; }
 
  private:
   struct Event {
@@ -41,6 +43,7 @@ class GroupsCheck {
 
   std::vector<Event> events_;  // numbered from 1
   std::string wrong_;
+  std::string torn_;
 };
 
 }  // namespace kindred

@@ -30,7 +30,7 @@ uint64_t Split(uint64_t jobs, std::vector<pid_t>* others) {
 }
 
 std::string VerdictOf(const kindred::RunResult& result) {
-  if (!result.violation.empty()) return result.violation;
+  if (!result.Failure().empty()) return result.Failure();
   return result.undecided.empty() ? "passed" : "undecided: " + result.undecided;
 }
 
@@ -78,7 +78,7 @@ int main(int argc, char** argv) {
     const kindred::RunResult result = run(seed);
     std::printf("seed %llu: %s\n", static_cast<unsigned long long>(seed),
                 VerdictOf(result).c_str());
-    return result.violation.empty() && result.undecided.empty() ? 0 : 1;
+    return result.Failure().empty() && result.undecided.empty() ? 0 : 1;
   }
   uint64_t failed = 0, answered = 0, writes = 0, hinted = 0, undecided = 0;
   std::vector<pid_t> others;
@@ -87,14 +87,14 @@ int main(int argc, char** argv) {
   for (uint64_t s = from + job; s < from + seeds; s += jobs) also.push_back(s);
   for (uint64_t s : also) {
     kindred::RunResult result = run(s);
-    if (twice && result.violation.empty() && run(s).trace_hash != result.trace_hash) {
+    if (twice && result.Failure().empty() && run(s).trace_hash != result.trace_hash) {
       result.violation = "its second run was another";
     }
     answered += result.answered;
     writes += result.writes;
     hinted += result.hinted;
-    if (result.violation.empty() && result.undecided.empty()) continue;
-    ++(result.violation.empty() ? undecided : failed);
+    if (result.Failure().empty() && result.undecided.empty()) continue;
+    ++(result.Failure().empty() ? undecided : failed);
     const std::string world = swarm ? " with" + kindred::Describe(options_of(s)) : "";
     std::printf("seed %llu%s: %s\n", static_cast<unsigned long long>(s), world.c_str(),
                 VerdictOf(result).c_str());

@@ -202,6 +202,14 @@ void Note(const Finding& finding, const std::string& property, RunResult* result
   if (first.empty()) first = property + ": " + finding.details;
 }
 
+void CheckTransactions(Workload& workload, RunResult* result) {
+  const Finding order = CheckSerializability(workload.transactions().history(), kOrderGuessesMax);
+  Note(order, "serializability of transactions", result);
+  if (order.verdict == Judgement::kNot) result->broken[Invariant::kUnchangedReads] = order.details;
+  const std::string& torn = workload.groups().torn();
+  if (!torn.empty()) result->broken[Invariant::kWholeGroups] = torn;
+}
+
 }  // namespace
 
 // What would have come to an end by now, if no node waited for anything. Whoever has heard of times
@@ -215,10 +223,17 @@ std::string WhatGoesOn(World& world, const std::string& differs) {
   return kept.empty() ? differs : kept;
 }
 
+std::string RunResult::Failure() const {
+  if (!violation.empty() || broken.empty()) return violation;
+  const auto& [invariant, what] = *broken.begin();
+  return "invariant " + std::to_string(static_cast<int>(invariant)) + ": " + what;
+}
+
 RunResult RunSeed(uint64_t seed, const WorldOptions& options) {
   RunResult result;
   World world(seed, options);
   Workload workload(world, 6);
+  InvariantMonitor monitor(world, workload.history());
   world.RunUntil(kFaultsUs);
   workload.Stop();
   world.Heal();
@@ -247,8 +262,8 @@ RunResult RunSeed(uint64_t seed, const WorldOptions& options) {
   result.trace_hash = world.trace_hash();
   result.answered = workload.answered();
   result.writes = workload.done_writes();
-
   result.hinted = workload.hinted_writes().hinted();
+  result.broken = monitor.Finish();
 
   std::map<std::string, std::vector<Op>> by_key;
   for (const Op& op : workload.history()) by_key[op.key].push_back(op);
@@ -260,8 +275,7 @@ RunResult RunSeed(uint64_t seed, const WorldOptions& options) {
     if (key.front() == 'm' || key.front() == 'h') continue;  // unguarded writes: no register
     Note(CheckKey(ops, kSearchStepsMax), "linearizability of " + key, &result);
   }
-  Note(CheckSerializability(workload.transactions().history(), kOrderGuessesMax),
-       "serializability of transactions", &result);
+  CheckTransactions(workload, &result);
   if (!result.violation.empty()) return result;
   for (const std::string& wrong :
        {workload.wrong(),

@@ -27,7 +27,7 @@ TEST_P(Sabotage, IsCaught) {
   const WorldOptions control = PutBack(GetParam().rule, options);
   EXPECT_TRUE(IsCaughtWithin(GetParam().seeds_max, [&](uint64_t seed, bool has_rule) {
     const RunResult result = RunSeed(seed, has_rule ? control : options);
-    return has_rule ? result.violation + result.undecided : result.violation;
+    return has_rule ? result.Failure() + result.undecided : result.violation;
   }));
 }
 
