@@ -28,11 +28,20 @@ add_executable(cost_table cost_table.cc)
 target_link_libraries(cost_table PRIVATE kindred_sim_world)
 kindred_use_precompiled_headers(kindred_headers cost_table)
 
+# Scenarios run a few seeds in `make test` (seeds.h), and all under a sanitizer and in `make soak`.
+function(kindred_scenarios name program filter)
+  kindred_test(soak_${name} soak 2400 ${program} --gtest_filter=${filter})
+  if(NOT KINDRED_SANITIZER)
+    list(APPEND KINDRED_TEST_ENVIRONMENT SIM_QUICK=1)
+  endif()
+  kindred_test(${name} sim 2400 ${program} --gtest_filter=${filter})
+endfunction()
+
 add_executable(sim_search_test search_test.cc return_test.cc searches.cc)
 target_link_libraries(sim_search_test PRIVATE kindred_sim_world kindred_server GTest::gtest GTest::gtest_main)
 kindred_use_precompiled_headers(kindred_headers sim_search_test)
 kindred_optimize_less(sim_search_test)
-kindred_test(sim_search sim 1200 sim_search_test --gtest_filter=-SearchSabotage.*)
+kindred_scenarios(sim_search sim_search_test -SearchSabotage.*)
 kindred_test(soak_search soak 2400 ${CMAKE_COMMAND} -E env SEARCH_SEEDS=2000 $<TARGET_FILE:sim_search_test>)
 
 file(GLOB sim_tests CONFIGURE_DEPENDS *_test.cc)
@@ -49,9 +58,9 @@ set(third_node *ThirdNode.*:ThirdNodeSabotage.*:ClusterVersion*)
 set(disasters Rollback*:Cancel*:Leave.*:Recovery*:Runbook.*)
 set(apart ${single_fault}:${third_node}:${disasters}:Snapshot*:Outage*)
 
-kindred_test(sim_checkers sim 2400 sim_test --gtest_filter=-*Sabotage*:${apart})
+kindred_scenarios(sim_checkers sim_test -*Sabotage*:${apart})
 if(NOT KINDRED_SANITIZER)
-  kindred_test(sim_sabotages sim 2400 sim_test --gtest_filter=*Sabotage*:-Rules/Sabotage*:${apart})
+  kindred_scenarios(sim_sabotages sim_test *Sabotage*:-Rules/Sabotage*:${apart})
   # Each of these searches up to thousands of seeds.
   kindred_test(soak_sabotages soak 4800 sim_test --gtest_filter=Rules/Sabotage*)
   kindred_test(soak_swarm_1 soak 1800 kindred_sim --swarm --seeds 2000)
@@ -60,7 +69,7 @@ if(NOT KINDRED_SANITIZER)
   endforeach()
 endif()
 
-kindred_test(sim_single_fault sim 1200 sim_test --gtest_filter=${single_fault})
+kindred_scenarios(sim_single_fault sim_test ${single_fault})
 kindred_test(soak_single_fault soak 2400 ${CMAKE_COMMAND} -E env FAULT_SEEDS=500 RESTART_SEEDS=2000
   $<TARGET_FILE:sim_test> --gtest_filter=${single_fault})
 
@@ -69,11 +78,11 @@ if(NOT KINDRED_SANITIZER)
   kindred_test(sim_third_node sim 1200 sim_test --gtest_filter=${third_node})
 endif()
 
-kindred_test(sim_disasters sim 1200 sim_test --gtest_filter=${disasters})
+kindred_scenarios(sim_disasters sim_test ${disasters})
 kindred_test(soak_disasters soak 2400 ${CMAKE_COMMAND} -E env DISASTER_SEEDS=2000
   $<TARGET_FILE:sim_test> --gtest_filter=Runbook.*)
 
-kindred_test(sim_outages sim 1200 sim_test --gtest_filter=Outage*)
+kindred_scenarios(sim_outages sim_test Outage*)
 kindred_test(soak_outages soak 2400 ${CMAKE_COMMAND} -E env OUTAGE_SEEDS=1000
   $<TARGET_FILE:sim_test> --gtest_filter=OutageOperator.*)
 
@@ -84,13 +93,17 @@ kindred_test(soak_wide_reads soak 2400 ${CMAKE_COMMAND} -E env READ_SEEDS=1000
   $<TARGET_FILE:sim_test> --gtest_filter=WideReads.*)
 
 # SNAPSHOT_SEEDS in the environment runs more seeds.
-kindred_test(sim_snapshots sim 1200 sim_test --gtest_filter=Snapshots.*)
+kindred_scenarios(sim_snapshots sim_test Snapshots.*)
 kindred_test(soak_snapshot_sabotages soak 1200 sim_test --gtest_filter=SnapshotSabotage.*)
 
 if(KINDRED_SANITIZER)
   set(KINDRED_SIM_SEEDS 60)
+  set(KINDRED_SIM_FEWER_SEEDS 6)
+  set(KINDRED_SIM_TEN_NODE_SEEDS 40)
 else()
-  set(KINDRED_SIM_SEEDS 400)
+  set(KINDRED_SIM_SEEDS 200)
+  set(KINDRED_SIM_FEWER_SEEDS 20)
+  set(KINDRED_SIM_TEN_NODE_SEEDS 12)
 endif()
 kindred_test(sim_hundred "sim;check" 600 kindred_sim --seeds 100)
 # All kinds of faults and work, as each seed draws them. In seed 18919 a lock expires early unless
@@ -106,9 +119,9 @@ kindred_test(sim_missed_settle sim 600 kindred_sim --from 91 --seeds 1 --collect
 kindred_test(sim_returned_read sim 600 kindred_sim --from 225 --seeds 1 --sites)
 kindred_test(sim_returned_read_again sim 600 kindred_sim --from 185 --seeds 1 --sites --leases --readers)
 kindred_test(sim_large_cluster sim 600 kindred_sim --nodes 100 --moves --leases --seeds 2)
-math(EXPR KINDRED_SIM_FEWER_SEEDS "${KINDRED_SIM_SEEDS} / 10")
-kindred_test(sim_ten_nodes sim 600 kindred_sim --nodes 10 --settling --stand-ins --healing --groups --slots
-  --seeds 40)
+set(ten_nodes --nodes 10 --settling --stand-ins --healing --groups --slots)
+kindred_test(sim_ten_nodes sim 600 kindred_sim ${ten_nodes} --seeds ${KINDRED_SIM_TEN_NODE_SEEDS})
+kindred_test(soak_ten_nodes soak 600 kindred_sim ${ten_nodes} --seeds 40)
 kindred_test(sim_seeds sim 600 kindred_sim --seeds ${KINDRED_SIM_FEWER_SEEDS} --twice)
 kindred_test(soak_seeds soak 600 kindred_sim --seeds 250 --twice)
 # And these combinations, which seldom come alone.

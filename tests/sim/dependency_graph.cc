@@ -12,6 +12,7 @@ bool DependencyGraph::Add(const Edge& edge) {
   edges_.push_back(edge);
   for (size_t each = 0; each < size_; ++each) {
     if (each != edge.from && !Precedes(each, edge.from)) continue;
+    if (Precedes(each, edge.to)) continue;  // and so all that follows that
     for (size_t word = 0; word < words_; ++word)
       successors_[each * words_ + word] |= successors_[edge.to * words_ + word];
     successors_[each * words_ + edge.to / 64] |= uint64_t{1} << (edge.to % 64);

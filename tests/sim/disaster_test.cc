@@ -3,7 +3,6 @@
 // more random operators, from DISASTER_FROM on.
 #include <gtest/gtest.h>
 
-#include <cstdlib>
 #include <map>
 #include <string>
 #include <vector>
@@ -13,6 +12,7 @@
 #include "tests/sim/operator.h"
 #include "tests/sim/run.h"
 #include "tests/sim/sabotage.h"
+#include "tests/sim/seeds.h"
 #include "topology/moves.h"
 #include "topology/recovery_plan.h"
 
@@ -478,10 +478,8 @@ class RandomOperator {
 };
 
 TEST(Runbook, LeadsBackFromWhateverAnOperatorHasDone) {
-  const char *const more = std::getenv("DISASTER_SEEDS"), *const from =
-                                                              std::getenv("DISASTER_FROM");
-  const uint64_t first = from == nullptr ? 1 : std::strtoull(from, nullptr, 10);
-  const uint64_t seeds = more == nullptr ? 40 : std::strtoull(more, nullptr, 10);
+  const uint64_t first = FromEnvironment("DISASTER_FROM", 1);
+  const uint64_t seeds = FromEnvironment("DISASTER_SEEDS", QuickOrFull(12, 40));
   for (uint64_t seed = first; seed < first + seeds; ++seed) {
     const std::string wrong = RandomOperator(seed).Run();
     EXPECT_TRUE(wrong.empty()) << "seed " << seed << ": " << wrong;

@@ -14,6 +14,7 @@
 #include "tests/sim/operator.h"
 #include "tests/sim/rest.h"
 #include "tests/sim/sabotage.h"
+#include "tests/sim/seeds.h"
 #include "tests/sim/world.h"
 
 namespace kindred {
@@ -159,13 +160,17 @@ testing::AssertionResult IsMissed(Rule Rules::*rule) {
 }
 
 TEST(ExpiredEvents, ComeOnceThroughPausesAndPartitions) {
-  ExpectEachHeardOnce(Trouble::kFaults, 150);
+  ExpectEachHeardOnce(Trouble::kFaults, QuickOrFull(30, 150));
 }
-TEST(ExpiredEvents, ComeAtMostOnceThroughCrashes) { ExpectEachHeardOnce(Trouble::kCrashes, 50); }
+TEST(ExpiredEvents, ComeAtMostOnceThroughCrashes) {
+  ExpectEachHeardOnce(Trouble::kCrashes, QuickOrFull(20, 50));
+}
 TEST(ExpiredEvents, ComeOnceThroughARollingRestart) {
-  ExpectEachHeardOnce(Trouble::kRollingRestart, 20);
+  ExpectEachHeardOnce(Trouble::kRollingRestart, QuickOrFull(6, 20));
 }
-TEST(ExpiredEvents, ComeOnceWhileNodesJoin) { ExpectEachHeardOnce(Trouble::kJoins, 20); }
+TEST(ExpiredEvents, ComeOnceWhileNodesJoin) {
+  ExpectEachHeardOnce(Trouble::kJoins, QuickOrFull(6, 20));
+}
 
 // Rules::expire_decided has its scenario in golden/rare_rules_test.cc.
 TEST(ExpiredEvents, EachRuleThatIsLeftOutIsNoticed) {
@@ -209,7 +214,7 @@ size_t LostExpiryEntries(uint64_t seed, const Rules& rules) {
 }
 
 TEST(ExpiryRanges, DeleteOnlyWhatWasSwept) {
-  for (uint64_t seed = 1; seed <= 20; ++seed)
+  for (uint64_t seed = 1; seed <= QuickOrFull(4, 20); ++seed)
     EXPECT_EQ(LostExpiryEntries(seed, {}), 0u) << "seed " << seed;
 }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "tests/sim/sabotage.h"
+#include "tests/sim/seeds.h"
 #include "tests/sim/world.h"
 
 namespace kindred {
@@ -69,7 +70,8 @@ bool HandsOutEachJobOnce(uint64_t seed, bool decides_pops) {
 }
 
 TEST(BlockingPops, LoseNoJobWhenAnotherNodeCrashes) {
-  for (uint64_t seed = 1; seed <= 40; ++seed) EXPECT_TRUE(HandsOutEachJobOnce(seed, true)) << seed;
+  for (uint64_t seed = 1; seed <= QuickOrFull(10, 40); ++seed)
+    EXPECT_TRUE(HandsOutEachJobOnce(seed, true)) << seed;
 }
 
 TEST(BlockingPops, LoseJobsIfThePrimaryRunsThem) {

@@ -15,6 +15,7 @@
 #include "tests/cluster/info_at.h"
 #include "tests/cluster/test_node.h"
 #include "tests/sim/sabotage.h"
+#include "tests/sim/seeds.h"
 
 namespace kindred {
 namespace {
@@ -267,11 +268,13 @@ std::string ReplaceZoneWhileAllAreDown(uint64_t seed, const Rules& rules) {
 }
 
 TEST(Founding, OneNodeRestartsAndGrowsInAnyOrder) {
-  for (uint64_t seed = 1; seed <= 20; ++seed) EXPECT_EQ(GrowFromOne(seed, {}), "") << seed;
+  for (uint64_t seed = 1; seed <= QuickOrFull(6, 20); ++seed)
+    EXPECT_EQ(GrowFromOne(seed, {}), "") << seed;
 }
 
 TEST(Founding, EmptySeedsJoinTheMembersThatDialThem) {
-  for (uint64_t seed = 1; seed <= 12; ++seed) EXPECT_EQ(ReplaceAllSeeds(seed, {}), "") << seed;
+  for (uint64_t seed = 1; seed <= QuickOrFull(4, 12); ++seed)
+    EXPECT_EQ(ReplaceAllSeeds(seed, {}), "") << seed;
 }
 
 TEST(Founding, EmptyNodesWaitForListedMembersThatAreDown) {

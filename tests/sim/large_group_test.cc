@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "message/message_codec.h"
+#include "tests/sim/seeds.h"
 #include "tests/sim/world.h"
 
 namespace kindred {
@@ -125,7 +126,7 @@ class LargeGroupStory {
 class LargeGroup : public testing::TestWithParam<GroupFault> {};
 
 TEST_P(LargeGroup, IsRecoveredWithAFewCopiesOfIt) {
-  for (uint64_t seed = 1; seed <= 3; ++seed) {
+  for (uint64_t seed = 1; seed <= QuickOrFull(1, 3); ++seed) {
     for (const size_t elements : {400, 4000}) {
       EXPECT_LT(LargeGroupStory(seed, {}).CopiesSent(GetParam(), elements), kCopiesOfGroupMax)
           << "seed " << seed << ", " << elements << " elements";

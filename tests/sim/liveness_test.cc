@@ -9,6 +9,7 @@
 
 #include "tests/sim/liveness_bounds.h"
 #include "tests/sim/sabotage.h"
+#include "tests/sim/seeds.h"
 #include "tests/sim/steady_clients.h"
 #include "tests/sim/world.h"
 
@@ -142,7 +143,7 @@ Findings Tell(const Story& story, uint64_t seed, const Rules& rules = {}) {
 class LastingFault : public testing::TestWithParam<Story> {};
 
 TEST_P(LastingFault, ClientsAreServedAndReplicasAgree) {
-  for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
+  for (uint64_t seed = 1; seed <= QuickOrFull(1, kSeeds); ++seed) {
     SCOPED_TRACE(seed);
     const Findings findings = Tell(GetParam(), seed);
     EXPECT_EQ(findings.unserved, "");
@@ -221,7 +222,7 @@ bool ASlowStartBreaksALink(uint64_t seed, const Rules& rules) {
 }
 
 bool InSomeSeed(bool (*happens)(uint64_t, const Rules&)) {
-  for (uint64_t seed = 1; seed <= 3 * kSeeds; ++seed) {
+  for (uint64_t seed = 1; seed <= QuickOrFull(4, 3 * kSeeds); ++seed) {
     if (happens(seed, {})) return true;
   }
   return false;

@@ -2,7 +2,6 @@
 // (docs/internals/flushes.md). MOMENT_SEEDS in the environment runs more seeds.
 #include <gtest/gtest.h>
 
-#include <cstdlib>
 #include <functional>
 #include <string>
 #include <utility>
@@ -12,6 +11,7 @@
 #include "store/keys.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/sabotage.h"
+#include "tests/sim/seeds.h"
 #include "tests/sim/store_history.h"
 
 namespace kindred {
@@ -521,8 +521,7 @@ std::string LaterWriteOvertakes(uint64_t seed, const Rules& rules) {
 }
 
 void ExpectOneMoment(std::string (*story)(uint64_t, const Rules&)) {
-  const char* const seeds = std::getenv("MOMENT_SEEDS");  // NOLINT(concurrency-mt-unsafe)
-  for (uint64_t seed = 1; seed <= (seeds == nullptr ? 4 : std::stoull(seeds)); ++seed) {
+  for (uint64_t seed = 1; seed <= FromEnvironment("MOMENT_SEEDS", QuickOrFull(3, 4)); ++seed) {
     const std::string wrong = story(seed, {});
     EXPECT_TRUE(wrong.empty()) << "seed " << seed << ": " << wrong;
   }

@@ -5,7 +5,6 @@
 #include <gtest/gtest.h>
 
 #include <array>
-#include <cstdlib>
 #include <map>
 #include <set>
 #include <string>
@@ -13,6 +12,7 @@
 
 #include "tests/sim/lincheck.h"
 #include "tests/sim/operator.h"
+#include "tests/sim/seeds.h"
 
 namespace kindred {
 namespace {
@@ -183,12 +183,9 @@ class OutageOperator {
 };
 
 TEST(OutageOperator, LosesNoWriteAndNeedsNoForcedRecovery) {
-  const auto number_of = [](const char* name, uint64_t otherwise) -> uint64_t {
-    const char* const text = std::getenv(name);
-    return text == nullptr ? otherwise : std::strtoull(text, nullptr, 10);
-  };
-  const uint64_t first = number_of("OUTAGE_FROM", 1);
-  for (uint64_t seed = first; seed < first + number_of("OUTAGE_SEEDS", 20); ++seed)
+  const uint64_t first = FromEnvironment("OUTAGE_FROM", 1);
+  const uint64_t seeds = FromEnvironment("OUTAGE_SEEDS", QuickOrFull(6, 20));
+  for (uint64_t seed = first; seed < first + seeds; ++seed)
     EXPECT_EQ(OutageOperator(seed).Run(), "") << "seed " << seed;
 }
 

@@ -11,6 +11,7 @@
 #include "store/keys.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/sabotage.h"
+#include "tests/sim/seeds.h"
 #include "tests/sim/upgraded_cluster.h"
 
 namespace kindred {
@@ -159,11 +160,13 @@ std::string PrepareAroundFinalize(uint64_t seed, const Rules& rules) {
 }
 
 TEST(Parts, ArePreparedOnlyWithEachShareOnAMajorityOfDisks) {
-  for (uint64_t seed = 1; seed <= 5; ++seed) EXPECT_EQ(PrepareColdKeys(seed, {}), "") << seed;
+  for (uint64_t seed = 1; seed <= QuickOrFull(2, 5); ++seed)
+    EXPECT_EQ(PrepareColdKeys(seed, {}), "") << seed;
 }
 
 TEST(Parts, KeepJustTheOtherSharesWhenOneIsConcluded) {
-  for (uint64_t seed = 1; seed <= 5; ++seed) EXPECT_EQ(ConcludeOneShare(seed, {}), "") << seed;
+  for (uint64_t seed = 1; seed <= QuickOrFull(2, 5); ++seed)
+    EXPECT_EQ(ConcludeOneShare(seed, {}), "") << seed;
 }
 
 TEST(Parts, HaveOneRecordOnceTheUpgradeIsFinalized) { EXPECT_EQ(PrepareAroundFinalize(1, {}), ""); }

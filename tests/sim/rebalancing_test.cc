@@ -5,6 +5,7 @@
 #include <deque>
 #include <string>
 
+#include "tests/sim/seeds.h"
 #include "tests/sim/world.h"
 
 namespace kindred {
@@ -66,7 +67,7 @@ class CountingClient {
 };
 
 TEST(Rebalancing, FailsNoRequest) {
-  for (uint64_t seed = 1; seed <= 25; ++seed) {
+  for (uint64_t seed = 1; seed <= QuickOrFull(6, 25); ++seed) {
     SCOPED_TRACE(seed);
     WorldOptions options;
     options.calm = options.moves = true;

@@ -2,10 +2,10 @@
 // nodes write. No request may fail.
 #include <gtest/gtest.h>
 
-#include <cstdlib>
 #include <string>
 
 #include "tests/sim/pipelines.h"
+#include "tests/sim/seeds.h"
 #include "tests/sim/world.h"
 
 namespace kindred {
@@ -61,8 +61,7 @@ class RollingClients {
 };
 
 TEST(RollingRestart, FailsNoRequest) {
-  const char* const seeds = std::getenv("RESTART_SEEDS");
-  for (uint64_t seed = 1; seed <= (seeds == nullptr ? 40 : std::stoull(seeds)); ++seed) {
+  for (uint64_t seed = 1; seed <= FromEnvironment("RESTART_SEEDS", QuickOrFull(12, 40)); ++seed) {
     SCOPED_TRACE(seed);
     WorldOptions options;
     options.calm = true;

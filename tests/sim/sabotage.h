@@ -10,25 +10,26 @@
 #include <string>
 
 #include "request/rules.h"
+#include "tests/sim/seeds.h"
 
 namespace kindred {
 
 // One seed may be luck, which the next change of any timing takes away. A rule that fewer seeds
-// catch needs a directed scenario.
-inline constexpr int kCatchingSeedsMin = 2;
+// catch needs a directed scenario. The quick run stops at the first.
+inline uint64_t CatchingSeedsMin() { return QuickOrFull(1, 2); }
 
 // `run` returns what has gone wrong; empty: nothing. Each seed that fails without the rule is run
 // again with it, as a control, and has to pass then.
 inline testing::AssertionResult IsCaughtWithin(
     uint64_t seeds, const std::function<std::string(uint64_t seed, bool has_rule)>& run) {
-  int caught = 0;
+  uint64_t caught = 0;
   for (uint64_t seed = 1; seed <= seeds; ++seed) {
     const std::string wrong = run(seed, false);
     if (wrong.empty()) continue;
     if (const std::string control = run(seed, true); !control.empty())
       return testing::AssertionFailure() << "seed " << seed << " fails with the rule: " << control;
     std::cout << "seed " << seed << " catches it: " << wrong.substr(0, 200) << "\n";
-    if (++caught == kCatchingSeedsMin) return testing::AssertionSuccess();
+    if (++caught == CatchingSeedsMin()) return testing::AssertionSuccess();
   }
   return testing::AssertionFailure() << caught << " of " << seeds << " seeds catch it";
 }

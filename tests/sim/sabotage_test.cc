@@ -7,6 +7,7 @@
 
 #include "gtest/gtest.h"
 #include "tests/sim/run.h"
+#include "tests/sim/seeds.h"
 #include "tests/sim/variants.h"
 
 namespace kindred {
@@ -37,8 +38,8 @@ TEST(SabotageSearch, NeedsSeveralSeedsThatPassWithTheRule) {
       return seed == always_failing || (seed % 3 == 0 && !has_rule) ? "wrong" : "";
     });
   };
-  EXPECT_TRUE(is_caught(6, 0));
-  EXPECT_FALSE(is_caught(5, 0));
+  EXPECT_TRUE(is_caught(QuickOrFull(3, 6), 0));
+  EXPECT_FALSE(is_caught(QuickOrFull(2, 5), 0));
   EXPECT_FALSE(is_caught(9, 3));
 }
 

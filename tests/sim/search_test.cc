@@ -2,7 +2,6 @@
 // in the environment choose the seeds, and print their events.
 #include <gtest/gtest.h>
 
-#include <cstdlib>
 #include <iostream>
 #include <string>
 
@@ -13,17 +12,13 @@
 #include "tests/sim/rest.h"
 #include "tests/sim/sabotage.h"
 #include "tests/sim/searches.h"
+#include "tests/sim/seeds.h"
 #include "tests/sim/swarm.h"
 #include "tests/sim/upgraded_cluster.h"
 
 namespace kindred {
 
 namespace {
-
-uint64_t SearchSetting(const char* name, uint64_t usual) {
-  const char* text = std::getenv(name);
-  return text != nullptr ? std::stoull(text) : usual;
-}
 
 WorldOptions SearchWorld(uint64_t seed) {
   WorldOptions options = DrawOptions(seed, {});
@@ -34,7 +29,7 @@ WorldOptions SearchWorld(uint64_t seed) {
     if (options.mild && random.Chance(0.5)) options.*feature.option = false;
   }
   options.collections = true;
-  options.trace = SearchSetting("SEARCH_TRACE", 0) != 0;
+  options.trace = FromEnvironment("SEARCH_TRACE", 0) != 0;
   return options;
 }
 
@@ -50,7 +45,8 @@ std::string RunSearches(uint64_t seed, const Rules& rules, size_t* answered_in_f
 }
 
 TEST(Search, FindsEveryAcknowledgedWriteAndNoneThatIsLost) {
-  const uint64_t first = SearchSetting("SEARCH_FROM", 1), seeds = SearchSetting("SEARCH_SEEDS", 30);
+  const uint64_t first = FromEnvironment("SEARCH_FROM", 1),
+                 seeds = FromEnvironment("SEARCH_SEEDS", 30);
   size_t answered = 0;
   for (uint64_t seed = first; seed < first + seeds; ++seed)
     EXPECT_EQ(RunSearches(seed, {}, &answered), "")
@@ -163,7 +159,7 @@ bool StoresIndexesIn(search::IndexFormat format, World& world, size_t node) {
 // Each seed crashes a node at a later point of the rebuild.
 TEST(Search, StaysRightWhileFinalizeRebuildsTheIndexes) {
   using enum search::IndexFormat;
-  for (uint64_t seed = 1; seed <= SearchSetting("SEARCH_SEEDS", 12); ++seed) {
+  for (uint64_t seed = 1; seed <= FromEnvironment("SEARCH_SEEDS", QuickOrFull(4, 12)); ++seed) {
     UpgradedCluster cluster(seed, {});
     World& world = cluster.world();
     world.CrashNode(3);

@@ -15,6 +15,7 @@
 #include "session/session.h"
 #include "tests/fixtures/fake_host.h"
 #include "tests/sim/rest.h"
+#include "tests/sim/seeds.h"
 #include "tests/sim/world.h"
 
 namespace kindred {
@@ -126,7 +127,8 @@ class SessionLoop {
 
 TEST(Sessions, LeaveNoTicketOrLockBehind) {
   size_t waits = 0;
-  for (uint64_t seed = 1; seed <= 20; ++seed) {
+  const uint64_t seeds = QuickOrFull(6, 20);
+  for (uint64_t seed = 1; seed <= seeds; ++seed) {
     SCOPED_TRACE(seed);
     WorldOptions options;
     options.no_crashes = true;  // the sessions must not outlive their node
@@ -144,7 +146,7 @@ TEST(Sessions, LeaveNoTicketOrLockBehind) {
     EXPECT_EQ(AwaitRest(world), "");
     waits += loop.waits();
   }
-  EXPECT_GT(waits, 100u);
+  EXPECT_GT(waits, 5 * seeds);
 }
 
 }  // namespace

@@ -11,16 +11,14 @@
 #include "tests/sim/exact_clients.h"
 #include "tests/sim/rest.h"
 #include "tests/sim/sabotage.h"
+#include "tests/sim/seeds.h"
 
 namespace kindred {
 namespace {
 
 enum class Fault : uint8_t { kKill, kFreeze, kFreezeAll, kBurst };
 
-uint64_t FaultSeeds() {
-  const char* const seeds = std::getenv("FAULT_SEEDS");
-  return seeds == nullptr ? 10 : std::stoull(seeds);
-}
+uint64_t FaultSeeds() { return FromEnvironment("FAULT_SEEDS", QuickOrFull(4, 10)); }
 
 WorldOptions HealthyServers(size_t nodes, const Rules& rules) {
   WorldOptions options;

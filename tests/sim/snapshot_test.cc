@@ -16,6 +16,7 @@
 #include "resp/reply_parser.h"
 #include "store/keys.h"
 #include "tests/sim/sabotage.h"
+#include "tests/sim/seeds.h"
 #include "tests/sim/swarm.h"
 #include "topology/slot.h"
 #include "tree/tree_stop.h"
@@ -265,8 +266,7 @@ WorldOptions SnapshotWorld(uint64_t seed) {
 }
 
 TEST(Snapshots, HoldWholeTransactionsAndAllAcknowledgedWrites) {
-  const char* asked = std::getenv("SNAPSHOT_SEEDS");
-  const int seeds = asked != nullptr ? std::stoi(asked) : 150;
+  const auto seeds = static_cast<int>(FromEnvironment("SNAPSHOT_SEEDS", QuickOrFull(40, 150)));
   int checked = 0, unchanged_slots = 0;
   for (int seed = 1; seed <= seeds; ++seed) {
     const SnapshotStory story(seed, SnapshotWorld(seed));

@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include "tests/sim/seeds.h"
 #include "tests/sim/world.h"
 #include "topology/planner.h"
 
@@ -47,8 +48,9 @@ TEST(Swap, TheKeyOfTheLastReleaseKeepsTheFirstSuccessor) {
 }
 
 TEST(Swap, AllNodesHaveItWhenItIsAnsweredAndAgreeInTheEndWhateverFails) {
-  int answered = 0;
-  for (uint64_t seed = 1; seed <= 200; ++seed) {
+  const uint64_t seeds = QuickOrFull(40, 200);
+  uint64_t answered = 0;
+  for (uint64_t seed = 1; seed <= seeds; ++seed) {
     SCOPED_TRACE(seed);
     World world(seed, {});
     bool is_done = false;
@@ -70,7 +72,7 @@ TEST(Swap, AllNodesHaveItWhenItIsAnsweredAndAgreeInTheEndWhateverFails) {
     HealAndWait(world);
     expect_all(is_done ? 1 : TopologyAt(world, 0).databases().Stored(0));
   }
-  EXPECT_GT(answered, 50);
+  EXPECT_GT(answered, seeds / 4);
 }
 
 }  // namespace

@@ -13,6 +13,7 @@
 #include "message/message_codec.h"
 #include "tests/sim/rest.h"
 #include "tests/sim/sabotage.h"
+#include "tests/sim/seeds.h"
 #include "tests/sim/world.h"
 
 namespace kindred {
@@ -230,7 +231,7 @@ std::string PassWideCommands(uint64_t seed, bool counts_in_full) {
 }
 
 TEST(WideCommands, FinishAndKeepToTheirLimits) {
-  for (uint64_t seed = 1; seed <= 5; ++seed) {
+  for (uint64_t seed = 1; seed <= QuickOrFull(2, 5); ++seed) {
     EXPECT_EQ(WriteUnderASlowGrant(seed, {}), "") << seed;
     EXPECT_EQ(CheckASlowBase(seed, {}), "") << seed;
     EXPECT_EQ(AddToFullPrimaries(seed, {}), "") << seed;

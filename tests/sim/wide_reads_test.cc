@@ -2,7 +2,6 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <map>
 #include <memory>
 #include <optional>
@@ -17,6 +16,7 @@
 #include "resp/reply_parser.h"
 #include "tests/sim/rest.h"
 #include "tests/sim/sabotage.h"
+#include "tests/sim/seeds.h"
 #include "tests/sim/serializability.h"
 #include "tests/sim/world.h"
 
@@ -318,14 +318,8 @@ std::string ScanInAScriptBesideDeletions(uint64_t seed, const Rules& rules) {
   return "";
 }
 
-// READ_SEEDS in the environment runs more.
-uint64_t WideReadSeeds(uint64_t usual) {
-  const char* const text = std::getenv("READ_SEEDS");
-  return text == nullptr ? usual : std::strtoull(text, nullptr, 10);
-}
-
 TEST(WideReads, BusyKeysTakeTwoRoundsAndNobodyStalls) {
-  for (uint64_t seed = 1; seed <= 3; ++seed) {
+  for (uint64_t seed = 1; seed <= QuickOrFull(1, 3); ++seed) {
     EXPECT_EQ(ReadBusyKeysInTwoRounds(seed, {}), "") << seed;
     EXPECT_EQ(ReadKeysOfTransactions(seed, {}), "") << seed;
     EXPECT_EQ(LoseAReaderOfBusyKeys(seed, {}), "") << seed;
@@ -335,7 +329,7 @@ TEST(WideReads, BusyKeysTakeTwoRoundsAndNobodyStalls) {
 TEST(WideReads, BusyKeysAreStrictlySerializableUnderFaults) {
   using enum BusyKeys::Client;
   size_t pauses = 0;
-  for (uint64_t seed = 1; seed <= WideReadSeeds(12); ++seed) {
+  for (uint64_t seed = 1; seed <= FromEnvironment("READ_SEEDS", 12); ++seed) {
     WorldOptions options;
     options.leases = true;
     options.loops = seed % 3 == 0;
