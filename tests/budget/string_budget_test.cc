@@ -107,7 +107,7 @@ TEST(StringBudget, NorDoTransactionsAcrossSlots) {
   EXPECT_LE(LongString(3).CopiesFor(uses), kCopiesMax);
 }
 
-// The key that it declares is written again as it is (primary/named_changes.h).
+// The key that it declares is written again as it is (proposer/named_changes.h).
 TEST(StringBudget, NorDoesAScriptThatWritesOnlyOtherKeys) {
   const Words script = {
       "eval", "redis.call('incr', '{k}reads') return redis.call('strlen', KEYS[1])", "1", "k"};

@@ -7,7 +7,7 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "base/check.h"
-#include "primary/conclusion.h"
+#include "proposer/conclusion.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
 #include "store/keys.h"

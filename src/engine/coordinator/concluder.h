@@ -1,5 +1,5 @@
 // Brings groups of writes to an end of which nobody knows whether they are decided
-// (primary/conclusion.h), and tells this node's primaries what becomes of transactions
+// (proposer/conclusion.h), and tells this node's primaries what becomes of transactions
 // (state/decisions.h).
 //
 // Owned by its loop.

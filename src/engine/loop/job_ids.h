@@ -15,7 +15,7 @@ class JobIds {
  public:
   explicit JobIds(uint32_t loop) : loop_(loop) {}
 
-  // The first of `count` (EntryId). None has kRoundBit (primary/round.h).
+  // The first of `count` (EntryId). None has kRoundBit (proposer/round.h).
   uint64_t Next(size_t count = 1) {
     return EntryId(loop_, std::exchange(last_, last_ + count) + 1);
   }

@@ -23,10 +23,10 @@
 #include <string_view>
 #include <vector>
 
-#include "primary/held_grants.h"
 #include "primary/operation_batch.h"
-#include "primary/primary_deps.h"
 #include "primary/replier.h"
+#include "proposer/held_grants.h"
+#include "proposer/primary_deps.h"
 #include "request/shared_drafts.h"
 
 namespace kindred {

@@ -8,7 +8,7 @@
 #define KINDRED_PRIMARY_LONG_WORK_H_
 
 #include "primary/operation_batch.h"
-#include "primary/primary_deps.h"
+#include "proposer/primary_deps.h"
 
 namespace kindred {
 

@@ -10,10 +10,10 @@
 #include <string_view>
 #include <utility>
 
-#include "primary/base_records.h"
 #include "primary/key_queues.h"
 #include "primary/pending_writes.h"
 #include "primary/unguarded_write.h"
+#include "proposer/base_records.h"
 
 namespace kindred {
 
@@ -59,7 +59,7 @@ struct OperationBatch {
 
   std::vector<std::string> awaited_decisions;  // kAwaitsConclusion
   std::vector<Operation*> missed_by;           // kAwaitsRecords: by record
-  bool may_mark = false;          // keys that stay as they are (primary/named_changes.h)
+  bool may_mark = false;          // keys that stay as they are (proposer/named_changes.h)
   PendingWrite* write = nullptr;  // kWrite
   std::unique_ptr<UnguardedWrite> unguarded;  // kUnguarded
   // What the records hold is made decided: before an unguarded write that spreads it, or before a

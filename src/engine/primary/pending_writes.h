@@ -12,7 +12,7 @@
 
 #include "base/check.h"
 #include "base/prefetch.h"
-#include "primary/guarded_write.h"
+#include "proposer/guarded_write.h"
 #include "request/operation.h"
 
 namespace kindred {

@@ -5,7 +5,7 @@
 
 #include "base/check.h"
 #include "loop/share_pass.h"
-#include "primary/round.h"
+#include "proposer/round.h"
 
 namespace kindred {
 namespace {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "primary/primary.h"
-#include "primary/primary_deps.h"
+#include "proposer/primary_deps.h"
 
 namespace kindred {
 

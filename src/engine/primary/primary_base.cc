@@ -1,11 +1,11 @@
-// When a primary asks others for its base (primary/base_records.h), and what it does about the
+// When a primary asks others for its base (proposer/base_records.h), and what it does about the
 // undecided groups that it meets there.
 #include <algorithm>
 #include <utility>
 
 #include "base/check.h"
-#include "primary/conclusion.h"
 #include "primary/primary.h"
+#include "proposer/conclusion.h"
 
 namespace kindred {
 namespace {

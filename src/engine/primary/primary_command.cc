@@ -2,8 +2,8 @@
 #include "base/check.h"
 #include "causal/collection_head.h"
 #include "history/history_entry.h"
-#include "primary/named_changes.h"
 #include "primary/primary.h"
+#include "proposer/named_changes.h"
 #include "state/node_pages.h"
 
 namespace kindred {

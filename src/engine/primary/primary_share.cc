@@ -5,10 +5,10 @@
 
 #include "base/check.h"
 #include "base/hash.h"
-#include "primary/named_changes.h"
 #include "primary/operation_batch.h"
 #include "primary/primary.h"
-#include "primary/round.h"
+#include "proposer/named_changes.h"
+#include "proposer/round.h"
 #include "request/decision_key.h"
 #include "request/part.h"
 #include "state/decisions.h"

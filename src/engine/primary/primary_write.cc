@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "base/check.h"
-#include "primary/named_changes.h"
 #include "primary/primary.h"
+#include "proposer/named_changes.h"
 #include "request/decision_key.h"
 #include "store/keys.h"
 

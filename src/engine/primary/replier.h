@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-#include "primary/primary_deps.h"
+#include "proposer/primary_deps.h"
 #include "quorum/write_tally.h"
 #include "request/operation.h"
 #include "request/shared_drafts.h"

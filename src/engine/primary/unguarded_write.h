@@ -17,8 +17,8 @@
 #include <optional>
 
 #include "primary/fallback_actors.h"
-#include "primary/primary_deps.h"
 #include "primary/replier.h"
+#include "proposer/primary_deps.h"
 #include "replica/stripe.h"
 #include "request/fallback_nodes.h"
 

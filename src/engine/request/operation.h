@@ -44,7 +44,7 @@ struct PendingReply {
 struct Operation : PendingReply {
   Job job;  // see Job::ForPrimary
   // If set, this is a recovery without commands. It rewrites the keys, adopting or dropping each of
-  // these groups (primary/conclusion.h).
+  // these groups (proposer/conclusion.h).
   std::vector<UndecidedGroup> concludes = {};
 
   // While it is at its primary: its keys' records, in their order, then those that it has missed;

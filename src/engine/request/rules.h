@@ -78,7 +78,7 @@ struct Rules {
   Rule undo_void_runs = true;   // a script that lacked something leaves nothing in the drafts
   Rule discover_fresh = true;   // a discovered record joins a batch at once only if it is fresh
   Rule return_to_front = true;  // a batch that has missed records keeps its place
-  Rule mark_reads = true;       // keys that were only read get a dot (primary/named_changes.h)
+  Rule mark_reads = true;       // keys that were only read get a dot (proposer/named_changes.h)
   Rule mark_known_only = true;  // it is no marker if it would cover a write of unknown outcome
   Rule restore_deltas = true;   // a group that was logged as its changes is whole after a start
   // Collections (value/pages.h, merging/merge_siblings.h).
@@ -267,7 +267,7 @@ struct Rules {
   // Liveness (tests/sim/liveness_test.cc).
   Rule route_around = true;     // broken links (membership/broken_links.h)
   Rule repair_misses = true;    // at once (maintenance/catch_up.h)
-  Rule bound_takeovers = true;  // they do not push clocks far ahead (primary/held_grants.h)
+  Rule bound_takeovers = true;  // they do not push clocks far ahead (proposer/held_grants.h)
   Rule link_grace = true;       // a new member, or a clock that was just set, breaks no link
   Rule announce_links = true;   // also those that no third node bridges
   Rule tell_version = true;     // of the cluster (membership/peer_versions.h)

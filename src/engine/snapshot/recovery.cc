@@ -5,7 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
-#include "primary/conclusion.h"
+#include "proposer/conclusion.h"
 #include "replica/hints.h"
 #include "replica/stored_entries.h"
 #include "replica/stored_group.h"

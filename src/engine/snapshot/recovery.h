@@ -1,5 +1,5 @@
 // Crash recovery on a snapshot: resolves the writes that were in flight as the cluster would after
-// a power failure. Undecided groups are applied or dropped whole (primary/conclusion.h), prepared
+// a power failure. Undecided groups are applied or dropped whole (proposer/conclusion.h), prepared
 // parts follow their transaction's decision (state/decisions.h), hints are delivered, and flushes
 // are applied.
 //

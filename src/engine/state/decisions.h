@@ -11,7 +11,7 @@
 //      exists, and sends the outcome, the *verdict*, to the primaries.
 //   3. Recovery. A node that finds a prepared share and hears no verdict writes "dropped" unless a
 //      decision exists, and follows the stored one. It then reads a majority again and concludes
-//      the share like any undecided group (primary/conclusion.h), because the decision may have
+//      the share like any undecided group (proposer/conclusion.h), because the decision may have
 //      been collected after all replicas had applied it.
 //   4. Abort. The coordinator aborts on its own only if it has not tried to write "done".
 //   5. Garbage collection. "Done" can be written for a minute. It is removed when heartbeats show

@@ -136,7 +136,7 @@ int64_t ClusterClock::FirstTime(const std::vector<int64_t>& walls, uint64_t now_
   uint64_t named_ms = named_ms_;
   for (const auto& [peer, reading] : peers_) named_ms = std::max(named_ms, reading.named_ms);
   const int64_t latest_ms = Distance(named_ms, now_ms);
-  // Takeovers move the start of grants ahead, by up to a quarter (primary/held_grants.cc).
+  // Takeovers move the start of grants ahead, by up to a quarter (proposer/held_grants.cc).
   const int64_t ahead_max_ms = named_max_ms_ / 4 + kNamedAheadMs;
   int64_t first_ms = *std::ranges::max_element(walls);
   for (const int64_t wall_ms : walls) {

@@ -5,12 +5,12 @@
 //
 // A replica tells of what it keeps whoever asks for one of the keys, and refuses a write whose
 // author did not know of it. So a primary meets each group that may be decided, and concludes it
-// first (primary/conclusion.h). Until that is decided, too, the replica forgets nothing.
+// first (proposer/conclusion.h). Until that is decided, too, the replica forgets nothing.
 //
 // Repair asks about each key by itself, so telling a large group whole would cost the square of its
 // size. A replica tells its *outline* instead: the key and dot of its first write, and of its
 // writes of the keys in question. That is all that a read needs; a primary fetches the group
-// (primary/group_fetcher.h).
+// (proposer/group_fetcher.h).
 //
 // Part of a stripe; guarded by its lock. The stripe stores every change in the batch that makes it.
 #ifndef KINDRED_REPLICA_UNDECIDED_GROUPS_H_

@@ -1,4 +1,4 @@
-#include "primary/base_records.h"
+#include "proposer/base_records.h"
 
 #include <gtest/gtest.h>
 

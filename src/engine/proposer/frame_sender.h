@@ -6,15 +6,15 @@
 // which small writes may pass on the link (message/pieces.h).
 //
 // Owned by its loop. It takes no stripe's lock.
-#ifndef KINDRED_PRIMARY_FRAME_SENDER_H_
-#define KINDRED_PRIMARY_FRAME_SENDER_H_
+#ifndef KINDRED_PROPOSER_FRAME_SENDER_H_
+#define KINDRED_PROPOSER_FRAME_SENDER_H_
 
 #include <span>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "message/frame_messages.h"
-#include "primary/primary_deps.h"
+#include "proposer/primary_deps.h"
 #include "request/turn.h"
 
 namespace kindred {
@@ -71,4 +71,4 @@ class FrameSender {
 
 }  // namespace kindred
 
-#endif  // KINDRED_PRIMARY_FRAME_SENDER_H_
+#endif  // KINDRED_PROPOSER_FRAME_SENDER_H_

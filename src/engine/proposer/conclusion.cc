@@ -1,4 +1,4 @@
-#include "primary/conclusion.h"
+#include "proposer/conclusion.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,13 +1,13 @@
 // What commands have made of their keys, with a dot for each: the message of a guarded write.
-#ifndef KINDRED_PRIMARY_NAMED_CHANGES_H_
-#define KINDRED_PRIMARY_NAMED_CHANGES_H_
+#ifndef KINDRED_PROPOSER_NAMED_CHANGES_H_
+#define KINDRED_PROPOSER_NAMED_CHANGES_H_
 
 #include <cstdint>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
-#include "primary/base_records.h"
-#include "primary/primary_deps.h"
+#include "proposer/base_records.h"
+#include "proposer/primary_deps.h"
 
 namespace kindred {
 
@@ -38,4 +38,4 @@ HistoryEntry::Link LinkOf(const Guarded::Item& item, const BaseRecords& base, si
 
 }  // namespace kindred
 
-#endif  // KINDRED_PRIMARY_NAMED_CHANGES_H_
+#endif  // KINDRED_PROPOSER_NAMED_CHANGES_H_

@@ -1,4 +1,4 @@
-#include "primary/named_changes.h"
+#include "proposer/named_changes.h"
 
 #include <utility>
 

@@ -1,6 +1,6 @@
 // What a primary and the objects of its batches use of the node. All of it outlives them.
-#ifndef KINDRED_PRIMARY_PRIMARY_DEPS_H_
-#define KINDRED_PRIMARY_PRIMARY_DEPS_H_
+#ifndef KINDRED_PROPOSER_PRIMARY_DEPS_H_
+#define KINDRED_PROPOSER_PRIMARY_DEPS_H_
 
 #include "channels/channel_directory.h"
 #include "replica/changes.h"
@@ -46,4 +46,4 @@ struct PrimaryDeps {
 
 }  // namespace kindred
 
-#endif  // KINDRED_PRIMARY_PRIMARY_DEPS_H_
+#endif  // KINDRED_PROPOSER_PRIMARY_DEPS_H_

@@ -11,8 +11,8 @@
 // answers. One whose times have passed is replaced by a new round, for a longer grant.
 //
 // Part of a stripe's primary; guarded by the stripe's lock.
-#ifndef KINDRED_PRIMARY_HELD_GRANTS_H_
-#define KINDRED_PRIMARY_HELD_GRANTS_H_
+#ifndef KINDRED_PROPOSER_HELD_GRANTS_H_
+#define KINDRED_PROPOSER_HELD_GRANTS_H_
 
 #include <cstdint>
 #include <map>
@@ -23,7 +23,7 @@
 
 #include "message/outbox.h"
 #include "message/record_messages.h"
-#include "primary/primary_deps.h"
+#include "proposer/primary_deps.h"
 #include "replica/stripe.h"
 #include "request/operation.h"
 
@@ -134,4 +134,4 @@ class HeldGrants {
 
 }  // namespace kindred
 
-#endif  // KINDRED_PRIMARY_HELD_GRANTS_H_
+#endif  // KINDRED_PROPOSER_HELD_GRANTS_H_

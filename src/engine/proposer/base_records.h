@@ -4,8 +4,8 @@
 // have, a majority is not to show one key and hide another.
 //
 // Part of a primary's batch, under its stripe's lock.
-#ifndef KINDRED_PRIMARY_BASE_RECORDS_H_
-#define KINDRED_PRIMARY_BASE_RECORDS_H_
+#ifndef KINDRED_PROPOSER_BASE_RECORDS_H_
+#define KINDRED_PROPOSER_BASE_RECORDS_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -72,7 +72,7 @@ class BaseRecords {
   // The groups that write one of the keys, and of which nobody knows whether they are decided:
   // those that are kept here, and those that were told since the last call.
   std::vector<MetGroup> TakeUndecided();
-  // The records become what they are with these groups, or without them (primary/conclusion.h).
+  // The records become what they are with these groups, or without them (proposer/conclusion.h).
   void Conclude(const std::vector<UndecidedGroup>& groups, const Rules& rules);
 
   // Whether no other node than `actor` can have run a command on the i-th key that was sent then,
@@ -94,4 +94,4 @@ class BaseRecords {
 
 }  // namespace kindred
 
-#endif  // KINDRED_PRIMARY_BASE_RECORDS_H_
+#endif  // KINDRED_PROPOSER_BASE_RECORDS_H_

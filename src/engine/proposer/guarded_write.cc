@@ -1,4 +1,4 @@
-#include "primary/guarded_write.h"
+#include "proposer/guarded_write.h"
 
 #include <algorithm>
 #include <iterator>
@@ -6,8 +6,8 @@
 
 #include "base/check.h"
 #include "base/excused.h"
-#include "primary/conclusion.h"
-#include "primary/held_grants.h"
+#include "proposer/conclusion.h"
+#include "proposer/held_grants.h"
 #include "store/keys.h"
 
 namespace kindred {

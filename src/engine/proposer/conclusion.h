@@ -2,8 +2,8 @@
 // has died (replica/undecided_groups.h). The next one writes what Conclude says as a group of its
 // own, before anything else that wants one of the keys (Primary::AwaitsConclusion); what nobody
 // touches is concluded in the background (coordinator/concluder.h). Pure.
-#ifndef KINDRED_PRIMARY_CONCLUSION_H_
-#define KINDRED_PRIMARY_CONCLUSION_H_
+#ifndef KINDRED_PROPOSER_CONCLUSION_H_
+#define KINDRED_PROPOSER_CONCLUSION_H_
 
 #include <cstdint>
 #include <functional>
@@ -45,4 +45,4 @@ absl::InlinedVector<std::string, 1> KeysOf(const std::vector<UndecidedGroup>& gr
 
 }  // namespace kindred
 
-#endif  // KINDRED_PRIMARY_CONCLUSION_H_
+#endif  // KINDRED_PROPOSER_CONCLUSION_H_

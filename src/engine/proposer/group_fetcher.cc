@@ -1,10 +1,10 @@
-#include "primary/group_fetcher.h"
+#include "proposer/group_fetcher.h"
 
 #include <algorithm>
 #include <memory>
 #include <utility>
 
-#include "primary/round.h"
+#include "proposer/round.h"
 
 namespace kindred {
 namespace {

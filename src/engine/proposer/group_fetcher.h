@@ -3,13 +3,13 @@
 // once. A group's content never changes, so it does not matter which replica has sent it, or when.
 //
 // Part of a primary; guarded by its stripe's lock.
-#ifndef KINDRED_PRIMARY_GROUP_FETCHER_H_
-#define KINDRED_PRIMARY_GROUP_FETCHER_H_
+#ifndef KINDRED_PROPOSER_GROUP_FETCHER_H_
+#define KINDRED_PROPOSER_GROUP_FETCHER_H_
 
 #include <cstdint>
 #include <vector>
 
-#include "primary/primary_deps.h"
+#include "proposer/primary_deps.h"
 #include "replica/stripe.h"
 #include "request/turn.h"
 
@@ -48,4 +48,4 @@ class GroupFetcher {
 
 }  // namespace kindred
 
-#endif  // KINDRED_PRIMARY_GROUP_FETCHER_H_
+#endif  // KINDRED_PROPOSER_GROUP_FETCHER_H_

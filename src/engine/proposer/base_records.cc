@@ -1,4 +1,4 @@
-#include "primary/base_records.h"
+#include "proposer/base_records.h"
 
 #include <algorithm>
 #include <string>
@@ -6,7 +6,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "base/check.h"
-#include "primary/conclusion.h"
+#include "proposer/conclusion.h"
 #include "store/keys.h"
 
 namespace kindred {

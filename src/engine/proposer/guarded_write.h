@@ -8,8 +8,8 @@
 // has taken the write itself away.
 //
 // Owned by its primary; guarded by the stripe's lock.
-#ifndef KINDRED_PRIMARY_GUARDED_WRITE_H_
-#define KINDRED_PRIMARY_GUARDED_WRITE_H_
+#ifndef KINDRED_PROPOSER_GUARDED_WRITE_H_
+#define KINDRED_PROPOSER_GUARDED_WRITE_H_
 
 #include <cstdint>
 #include <memory>
@@ -17,8 +17,8 @@
 
 #include "base/check.h"
 #include "message/record_messages.h"
-#include "primary/frame_sender.h"
-#include "primary/primary_deps.h"
+#include "proposer/frame_sender.h"
+#include "proposer/primary_deps.h"
 #include "quorum/write_tally.h"
 #include "replica/replica.h"
 #include "request/operation.h"
@@ -130,4 +130,4 @@ class GuardedWrite {
 
 }  // namespace kindred
 
-#endif  // KINDRED_PRIMARY_GUARDED_WRITE_H_
+#endif  // KINDRED_PROPOSER_GUARDED_WRITE_H_

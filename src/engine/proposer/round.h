@@ -1,6 +1,6 @@
 // The numbers of a primary's rounds. Answers name them, and so find the primary that has asked.
-#ifndef KINDRED_PRIMARY_ROUND_H_
-#define KINDRED_PRIMARY_ROUND_H_
+#ifndef KINDRED_PROPOSER_ROUND_H_
+#define KINDRED_PROPOSER_ROUND_H_
 
 #include <cstdint>
 
@@ -26,4 +26,4 @@ constexpr uint32_t StripeOfRound(uint64_t round) {
 
 }  // namespace kindred
 
-#endif  // KINDRED_PRIMARY_ROUND_H_
+#endif  // KINDRED_PROPOSER_ROUND_H_

@@ -1,8 +1,8 @@
-#include "primary/frame_sender.h"
+#include "proposer/frame_sender.h"
 
 #include "base/check.h"
 #include "message/frame_entries.h"
-#include "primary/round.h"
+#include "proposer/round.h"
 
 namespace kindred {
 

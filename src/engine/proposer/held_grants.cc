@@ -1,4 +1,4 @@
-#include "primary/held_grants.h"
+#include "proposer/held_grants.h"
 
 #include <algorithm>
 #include <bit>
@@ -7,7 +7,7 @@
 
 #include "base/check.h"
 #include "base/prefetch.h"
-#include "primary/round.h"
+#include "proposer/round.h"
 #include "state/cluster_time.h"
 
 namespace kindred {
