@@ -15,7 +15,7 @@
 // write nothing are only validated: by leases, or else by reading again.
 //
 // Pause. Such jobs first try to do without locks. They have all primaries at once pause the writes
-// of the contended keys, until they have validated them (primary/primary_pauses.cc).
+// of the contended keys, until they have validated them (primary/read_pauses.h).
 //
 // Each job has its own reply. One whose key cannot be read or written is refused, and one whose
 // script wants more than a few keys ends as kWants; the others go on without it.

@@ -150,7 +150,7 @@ void BatchRun::SendBack(Operation& operation) {
 
 void BatchRun::Postpone(size_t from) {
   for (; batch_.operations.size() > from; batch_.operations.pop_back()) {
-    if (!batch_.operations.back()->answered) deps_.queues.AddFirst(batch_.operations.back());
+    if (!batch_.operations.back()->answered) deps_.locks.EnqueueFirst(batch_.operations.back());
   }
 }
 
@@ -175,9 +175,8 @@ void BatchRun::Discover(std::string_view key, uint8_t db) {
 bool BatchRun::Join(CachedRecord* entry) {
   // The drafts point into the merged records, which must not move.
   if (batch_.base.AnyDiffers()) return false;
-  if (!deps_.queues.IsFree(entry) || !deps_.stripe.UndecidedOf(*entry).empty()) return false;
-  deps_.queues.Take(entry, batch_.number);
-  batch_.base.Add(entry);
+  if (!deps_.locks.IsFree(entry) || !deps_.stripe.UndecidedOf(*entry).empty()) return false;
+  deps_.locks.Extend(batch_, entry);
   drafts_.Add(entry->key(), entry->record);
   return true;
 }

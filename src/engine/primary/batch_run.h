@@ -23,6 +23,7 @@
 #include <string_view>
 #include <vector>
 
+#include "primary/key_locks.h"
 #include "primary/operation_batch.h"
 #include "primary/replier.h"
 #include "proposer/held_grants.h"
@@ -38,7 +39,7 @@ class BatchRun {
     const PrimaryDeps& node;
     Stripe& stripe;
     const HeldGrants& grants;
-    OperationQueues& queues;
+    KeyLocks& locks;
     Replier& replier;
   };
 

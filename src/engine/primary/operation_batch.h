@@ -10,10 +10,10 @@
 #include <string_view>
 #include <utility>
 
-#include "primary/key_queues.h"
 #include "primary/pending_writes.h"
 #include "primary/unguarded_write.h"
 #include "proposer/base_records.h"
+#include "proposer/held_grants.h"
 
 namespace kindred {
 
@@ -34,8 +34,6 @@ enum class BatchState : uint8_t {
   kPaused,
   kAwaitsReplicas
 };
-
-using OperationQueues = KeyQueues<Operation, &Operation::entries>;
 
 struct OperationBatch {
   OperationBatch(const Stripe& stripe, CachedRecords entries);
@@ -65,6 +63,9 @@ struct OperationBatch {
   // What the records hold is made decided: before an unguarded write that spreads it, or before a
   // guarded one that tells of its expiry.
   bool confirming = false;
+
+  // Its keys are no longer fresh, so their next write reads a majority.
+  void DoubtBase(HeldGrants& grants);
 
   std::string_view key() const { return base.entries().front()->key(); }
   // How many replicas have taken what is written.

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/hash.h"
 #include "causal/collection_head.h"
 #include "command/run_command.h"
+#include "primary/flush_checks.h"
 #include "resp/errors.h"
 
 namespace kindred {
@@ -68,8 +68,15 @@ Primary::Primary(Stripe& stripe, const PrimaryDeps& deps, std::span<FrameSender>
       index_(index),
       grants_(stripe, deps, index, *this),
       write_deps_{stripe, deps, grants_, senders},
-      queues_(deps.settings.waiting_ops_max, deps.settings.rules.batch_in_order),
+      locks_(stripe, deps.settings),
       replier_(deps, index),
+      tracker_(deps.settings.rules, index, locks_, writes_, replier_),
+      pauses_({deps.settings.rules, deps.timeout_extension, stripe, locks_, tracker_}),
+      participant_(
+          {deps.settings, deps.decisions, grants_, locks_, writes_, unknown_, tracker_, replier_}),
+      fast_path_({write_deps_, locks_, writes_, unknown_, tracker_, replier_, pauses_, participant_,
+                  stage_times_},
+                 index),
       fetcher_(stripe, deps, index) {
   CHECK(index < kFrameBit);
 }
@@ -85,13 +92,13 @@ void Primary::Run(const Job& job, uint64_t id, CachedRecords entries, const Turn
   operation->entries = std::move(entries);
   ChooseQuorum(*operation, deps_.settings.rules, *turn.view);
   if (operation->is_local) {
-    local_until_ms_ = std::max(local_until_ms_, operation->deadline_ms);
-    looks_at_all_ = true;  // for what may hold it up
+    tracker_.OnLocalWrite(operation->deadline_ms);
+    ticks_all_ = true;  // for what may hold it up
   }
-  MakeWayFor(*operation);
+  pauses_.MakeWayFor(*operation);
   if (!commands.decision.empty()) {
-    QueueShare(operation, turn);
-  } else if (!queues_.Add(operation)) {
+    participant_.Enqueue(operation, turn);
+  } else if (!locks_.Enqueue(operation)) {
     replier_.Refuse(*operation, {FailureReason::kQueueFull}, turn);
   }
   Drain(turn);
@@ -104,7 +111,9 @@ bool Primary::TryAlone(CachedRecord& entry, const CommandRow& row, Args args, co
   const ClusterView& view = *turn.view;
   const bool may_write =
       view.has_single_copies() && !view.paused() && !deps_.cluster.IsDisplaced(entry.key());
-  if (!may_write || !disk_takes_all || entry.pins > 0 || IsHeld({{&entry}})) return false;
+  if (!may_write || !disk_takes_all || entry.pins > 0 ||
+      IsHeldByFlush(deps_.holds, deps_.settings.rules, {{&entry}}))
+    return false;
   Draft draft(entry.record, call.now_ms);
   ++entry.pins;  // pages are looked up meanwhile
   RunOnKey(row, args, draft, call, false, reply);
@@ -130,32 +139,26 @@ Record Primary::NextAlone(DotClock& clock, const Record& record, Change change, 
 
 void Primary::Drain(const Turn& turn) {
   SLOW_CHECK(stripe_.mutex().IsHeld());
-  if (!pauses_.empty()) EndPauses(turn);
+  if (!pauses_.empty()) pauses_.EndExpired(turn);
   // The next tick finds what waits. Who has left does nothing of it any more.
   if (turn.view->paused() && !deps_.cluster.is_replaced()) return;
-  while (const OperationPtr next = queues_.Next()) Begin(next, turn);
-  AnswerReaders(turn);
+  while (Batch* const next = locks_.LockNext()) Begin(*next, turn);
+  pauses_.AnswerReaders(turn);
 }
 
-void Primary::Begin(const OperationPtr& first, const Turn& turn) {
+void Primary::Begin(Batch& batch, const Turn& turn) {
+  const OperationPtr first = batch.operations.front();  // it may outlive the batch
   CHECK(!first->answered);
-  const uint64_t number = queues_.HolderOf(first->entries.front());
-  auto& slot = batches_[number];
-  CHECK(slot == nullptr);
-  slot = std::make_unique<Batch>(stripe_, first->entries);
-  Batch& batch = *slot;
-  batch.number = number;
   batch.vnode = first->job.commands->vnode;
   batch.replicas = turn.view->ReplicasOf(batch.vnode);
   first->deadline_ms = std::max(first->deadline_ms, std::exchange(first->full_deadline_ms, 0));
-  if (!replier_.MayStart(*first, turn)) return End(batch);
-  batch.operations.push_back(first);
+  if (!replier_.MayStart(*first, turn)) return tracker_.End(batch);
   Gather(batch, turn);
   if (deps_.cluster.is_replaced()) return PassOn(batch, turn);
   for (const OperationPtr& operation : batch.operations)
-    ScheduleTick(batch, operation->deadline_ms);
-  if (MayHoldUpLocal(batch, turn)) ScheduleTick(batch, turn.now_ms);
-  if (!AwaitsReaders(batch, turn)) Start(batch, turn);
+    tracker_.ScheduleTick(batch, operation->deadline_ms);
+  if (MayHoldUpLocal(batch, turn)) tracker_.ScheduleTick(batch, turn.now_ms);
+  if (!pauses_.AwaitsReaders(batch, turn)) Start(batch, turn);
 }
 
 // There may be more or fewer of them than when the operations came.
@@ -187,13 +190,13 @@ void Primary::PassOn(Batch& batch, const Turn& turn) {
     if (operation->answered) continue;
     replier_.Return(*operation, why, operation->undone, turn);
   }
-  End(batch);
+  tracker_.End(batch);
 }
 
 // What they wait for may take long at a node that has left: a part that is kept gets no verdict.
 void Primary::PassOnWaiting(const Turn& turn) {
   const Failure why{.epoch = turn.view->dealt_epoch()};
-  for (const OperationPtr& operation : queues_.TakeLate(UINT64_MAX)) {
+  for (const OperationPtr& operation : locks_.TakeLate(UINT64_MAX)) {
     replier_.Return(*operation, why, operation->undone, turn);
   }
 }
@@ -214,45 +217,22 @@ void Primary::NeedGrant(Batch& batch, const Turn& turn) {
 }
 
 bool Primary::WaitsForGrant(uint64_t batch) const {
-  const auto found = batches_.find(batch);
-  return found != batches_.end() && found->second->state == State::kGrant;
+  const Batch* const found = locks_.Find(batch);
+  return found != nullptr && found->state == State::kGrant;
 }
 
 void Primary::OnGrantEnded(uint64_t number, bool granted, const Turn& turn) {
-  Batch& batch = *batches_.at(number);
+  Batch& batch = locks_.At(number);
   CHECK(batch.state == State::kGrant);
   const bool has_moved = !batch.replicas.IsSameAs(turn.view->ReplicasOf(batch.vnode));
   if (!granted && has_moved) return NeedGrant(batch, turn);
-  granted ? NeedBase(batch, turn) : EndWithoutQuorum(batch, Outcome::kRefused, turn);
+  granted ? NeedBase(batch, turn) : tracker_.EndWithoutQuorum(batch, Outcome::kRefused, turn);
 }
 
 void Primary::OnPrepared(Peer from, const Prepared& prepared, const Turn& turn) {
   SLOW_CHECK(stripe_.mutex().IsHeld());
   grants_.OnGrantReply(from, prepared, turn);
   Drain(turn);
-}
-
-void Primary::End(Batch& batch) {
-  SLOW_CHECK(std::ranges::none_of(batch.base.entries(),
-                                  [this](CachedRecord* entry) { return queues_.IsFree(entry); }));
-  CHECK(batch.write == nullptr || batch.write->batch == &batch);
-  EndRound(batch);
-  if (batch.write != nullptr) writes_.Remove(*batch.write);
-  queues_.Release(batch.base.entries());
-  timers_.erase({batch.due_ms, batch.number});
-  if (batch.state == State::kHeld)
-    locks_.erase({Hash64(batch.operations.front()->job.commands->decision), batch.number});
-  awaiting_conclusion_.erase(batch.number);
-  lacking_group_.erase(batch.number);
-  batches_.erase(batch.number);
-}
-
-// Those that have not been answered hear that too few replicas have taken it.
-void Primary::EndWithoutQuorum(Batch& batch, Outcome outcome, const Turn& turn) {
-  for (const OperationPtr& operation : batch.operations) {
-    if (!operation->answered) replier_.AnswerNoQuorum(*operation, outcome, batch.got(), turn);
-  }
-  End(batch);
 }
 
 void Primary::OnTick(const Turn& turn) {
@@ -262,51 +242,24 @@ void Primary::OnTick(const Turn& turn) {
   TickDue(turn);
   if (deps_.cluster.is_replaced()) PassOnWaiting(turn);
   const uint64_t over_ms = turn.now_ms - deps_.timeout_extension.MoreMs(turn.now_ms);
-  for (const OperationPtr& late : queues_.TakeLate(over_ms)) {
+  for (const OperationPtr& late : locks_.TakeLate(over_ms)) {
     late->full_deadline_ms != 0 ? replier_.AnswerNil(*late, turn)
                                 : replier_.AnswerNoQuorum(*late, Outcome::kRefused, 0, turn);
   }
   Drain(turn);
 }
 
-void Primary::ScheduleTick(Batch& batch, uint64_t at_ms) {
-  if (at_ms >= batch.due_ms) return;
-  timers_.erase({batch.due_ms, batch.number});
-  timers_.emplace(at_ms, batch.number);
-  batch.due_ms = at_ms;
-}
-
-void Primary::ScheduleTick(PendingWrite& write, uint64_t at_ms) {
-  write.batch != nullptr ? ScheduleTick(*write.batch, at_ms) : writes_.SetDue(write, at_ms);
-}
-
 void Primary::TickDue(const Turn& turn) {
   const bool is_new_view =
       std::exchange(ticked_view_, turn.view->version()) != turn.view->version();
-  if (std::exchange(looks_at_all_, false) || is_new_view || deps_.cluster.is_replaced()) {
-    writes_.ForEach([&](PendingWrite& write) { ScheduleTick(write, turn.now_ms); });
-    for (const auto& [number, batch] : batches_) ScheduleTick(*batch, turn.now_ms);
+  if (std::exchange(ticks_all_, false) || is_new_view || deps_.cluster.is_replaced()) {
+    writes_.ForEach([&](PendingWrite& write) { tracker_.ScheduleTick(write, turn.now_ms); });
+    locks_.ForEachHolder([&](Batch& batch) { tracker_.ScheduleTick(batch, turn.now_ms); });
   }
-  writes_.ForDue(turn.now_ms, [&](PendingWrite& write) { TickCommand(write, turn); });
-  std::vector<uint64_t> due;
-  for (; !timers_.empty() && timers_.begin()->first <= turn.now_ms; timers_.erase(timers_.begin()))
-    batches_.at(due.emplace_back(timers_.begin()->second))->due_ms = UINT64_MAX;
-  std::ranges::sort(due);
-  for (const uint64_t number : due) {
-    if (const auto batch = batches_.find(number); batch != batches_.end())
-      Tick(*batch->second, turn);
+  writes_.ForDue(turn.now_ms, [&](PendingWrite& write) { fast_path_.Tick(write, turn); });
+  for (const uint64_t number : tracker_.TakeDue(turn.now_ms)) {
+    if (Batch* const batch = locks_.Find(number)) Tick(*batch, turn);
   }
-}
-
-std::vector<Primary::Batch*> Primary::HoldersOf(const CachedRecords& entries) const {
-  std::vector<Batch*> holders;
-  for (CachedRecord* entry : entries) {
-    if (const uint64_t number = queues_.HolderOf(entry))
-      holders.push_back(batches_.at(number).get());
-  }
-  std::ranges::sort(holders, {}, &Batch::number);
-  holders.erase(std::unique(holders.begin(), holders.end()), holders.end());
-  return holders;
 }
 
 void Primary::RenewDeadlines(Batch& batch, const RequestCost& cost, const Turn& turn) {
@@ -314,7 +267,7 @@ void Primary::RenewDeadlines(Batch& batch, const RequestCost& cost, const Turn& 
     if (operation.concludes.empty()) ExtendDeadline(&operation.deadline_ms, turn, cost);
   };
   for (const OperationPtr& operation : batch.operations) renew(*operation);
-  for (CachedRecord* entry : batch.base.entries()) queues_.ForWaiting(entry, renew);
+  for (CachedRecord* entry : batch.base.entries()) locks_.ForWaiting(entry, renew);
 }
 
 void Primary::Tick(Batch& batch, const Turn& turn) {
@@ -322,27 +275,28 @@ void Primary::Tick(Batch& batch, const Turn& turn) {
   if (const auto& run = batch.operations.front()->long_run;
       run != nullptr && run->commands != nullptr && !run->is_done) {
     RenewDeadlines(batch, {}, turn);
-    ScheduleTick(batch, turn.now_ms + kHeldTickMs);
+    tracker_.ScheduleTick(batch, turn.now_ms + kHeldTickMs);
   }
   const uint64_t number = batch.number;
   if (batch.state == State::kWrite) Evaluate(batch, turn);
-  if (batches_.contains(number) && batch.state == State::kUnguarded) EvaluateUnguarded(batch, turn);
-  if (!batches_.contains(number)) return;
+  if (locks_.Find(number) != nullptr && batch.state == State::kUnguarded)
+    EvaluateUnguarded(batch, turn);
+  if (locks_.Find(number) == nullptr) return;
   if (batch.state == State::kWrite && !batch.write->is_sent())
-    return ScheduleTick(batch, turn.now_ms);
+    return tracker_.ScheduleTick(batch, turn.now_ms);
   const bool writes =
       (batch.state == State::kWrite && !batch.confirming) || batch.state == State::kUnguarded;
   // Cut off from the other sites, it would keep local writes waiting until their own deadlines.
   const bool holds_up =
       batch.state == State::kUnguarded ? HoldsUpLocal(batch, turn) : MayHoldUpLocal(batch, turn);
-  if (holds_up) ScheduleTick(batch, turn.now_ms);
+  if (holds_up) tracker_.ScheduleTick(batch, turn.now_ms);
   const bool gives_up = holds_up && !batch.replicas.IsMajority(turn.view->AliveOf(batch.replicas));
   const uint64_t over_ms =
       gives_up ? UINT64_MAX : turn.now_ms - deps_.timeout_extension.MoreMs(turn.now_ms);
   const bool is_prepared = batch.state == State::kWrite && batch.write->prepared();
   for (const OperationPtr& operation : batch.operations) {
     if (operation->answered) continue;
-    ScheduleTick(batch, operation->deadline_ms);
+    tracker_.ScheduleTick(batch, operation->deadline_ms);
     if (operation->deadline_ms > over_ms) continue;
     replier_.AnswerNoQuorum(*operation, writes ? Outcome::kUnknown : Outcome::kRefused, batch.got(),
                             turn);
@@ -357,13 +311,13 @@ void Primary::Tick(Batch& batch, const Turn& turn) {
   const Operation& first = *batch.operations.front();
   const bool holds_on = batch.state == State::kHeld && first.deadline_ms > over_ms &&
                         turn.view->link_up(first.job.sender);
-  if (holds_on) return ScheduleTick(batch, turn.now_ms + kHeldTickMs);
+  if (holds_on) return tracker_.ScheduleTick(batch, turn.now_ms + kHeldTickMs);
   if (batch.answered()) {
     GiveUpWrite(batch, true);
-    return End(batch);
+    return tracker_.End(batch);
   }
   if (batch.state == State::kAwaitsReplicas) {
-    ScheduleTick(batch, turn.now_ms);
+    tracker_.ScheduleTick(batch, turn.now_ms);
     if (!turn.view->paused()) Start(batch, turn);
     return;
   }
@@ -374,17 +328,18 @@ void Primary::Tick(Batch& batch, const Turn& turn) {
 // What only waits, or is kept until its decision is known, may take longer than anybody pauses.
 bool Primary::IsAtRest() {
   SLOW_CHECK(stripe_.mutex().IsHeld());
-  bool has_commands = false;
+  bool is_at_rest = true;
   writes_.ForEach([&](const PendingWrite& write) {
-    has_commands = has_commands || (write.batch == nullptr && !write.prepared());
+    if (write.batch == nullptr && !write.prepared()) is_at_rest = false;
   });
-  return !has_commands && std::ranges::all_of(batches_, [](const auto& each) {
-    const Batch& batch = *each.second;
+  locks_.ForEachHolder([&](const Batch& batch) {
     const bool waits = batch.state == State::kAwaitsConclusion ||
                        batch.state == State::kAwaitsRecords || batch.state == State::kHeld ||
                        batch.state == State::kAwaitsReplicas || batch.state == State::kPaused;
-    return waits || (batch.state == State::kWrite && batch.write->prepared());
+    const bool is_prepared = batch.state == State::kWrite && batch.write->prepared();
+    if (!waits && !is_prepared) is_at_rest = false;
   });
+  return is_at_rest;
 }
 
 std::vector<std::string> Primary::KeysInFlight() {
@@ -394,42 +349,43 @@ std::vector<std::string> Primary::KeysInFlight() {
     if (write.batch != nullptr) return;
     for (const CachedRecord* entry : write.entries()) keys.emplace_back(entry->key());
   });
-  for (const auto& [number, batch] : batches_) {
-    for (const CachedRecord* entry : batch->base.entries()) keys.emplace_back(entry->key());
-  }
+  locks_.ForEachHolder([&](const Batch& batch) {
+    for (const CachedRecord* entry : batch.base.entries()) keys.emplace_back(entry->key());
+  });
   return keys;
+}
+
+void Primary::Resume(uint64_t ticket, const Turn& turn) {
+  if (pauses_.Expire(ticket)) Drain(turn);
+}
+
+bool Primary::OnVerdict(const Verdict& verdict, size_t* keys_left, const Turn& turn) {
+  SLOW_CHECK(stripe_.mutex().IsHeld());
+  return idle() || participant_.OnVerdict(verdict, keys_left, turn);
+}
+
+void Primary::OnInDoubt(const std::string& decision, const Turn& turn) {
+  SLOW_CHECK(stripe_.mutex().IsHeld());
+  participant_.OnInDoubt(decision, turn);
+  Drain(turn);
+}
+
+void Primary::ListPrepared(std::set<std::string>* decisions) {
+  SLOW_CHECK(stripe_.mutex().IsHeld());
+  participant_.ListPrepared(decisions);
 }
 
 void Primary::OnLinkUp() {
   SLOW_CHECK(stripe_.mutex().IsHeld());
   grants_.OnLinkUp();
   fetcher_.OnLinkUp();
-  for (auto& [number, batch] : batches_) batch->round_ms = 0;
-  looks_at_all_ = true;
+  locks_.ForEachHolder([](Batch& batch) { batch.round_ms = 0; });
+  ticks_all_ = true;
 }
 
 void Primary::OnGranted(uint32_t vnode, uint64_t actor, const Turn& turn) {
   SLOW_CHECK(stripe_.mutex().IsHeld());
   if (actor != deps_.clock.actor()) grants_.GiveUp(vnode, turn);
-}
-
-Primary::Batch* Primary::BatchOf(uint64_t round, State state) {
-  const auto found = rounds_.find(round);
-  return found == rounds_.end() || found->second->state != state ? nullptr : found->second;
-}
-
-void Primary::BeginRound(Batch& batch, State state, const Turn& turn) {
-  EndRound(batch);
-  batch.state = state;
-  batch.round = RoundOf(index_, ++last_round_);
-  batch.round_ms = turn.now_ms;
-  batch.lacks_group = false;
-  const bool is_new = rounds_.emplace(batch.round, &batch).second;
-  CHECK(is_new);
-  if (state == State::kWrite || state == State::kUnguarded) TimeSent(batch, turn);
-  if (state == State::kBase || state == State::kCheck) {
-    ScheduleTick(batch, turn.now_ms + AskAgainMs(batch.asked_again, *turn.view));
-  }
 }
 
 // An operation that is sent again is counted in the queue only once.
@@ -439,15 +395,6 @@ void Primary::TimeSent(Batch& batch, const Turn& turn) {
     const uint64_t arrived_us = std::exchange(operation->arrived_us, 0);
     if (arrived_us != 0) stage_times_.queue.AddSpan(arrived_us, turn.steady_us);
   }
-}
-
-void Primary::TimeReplicated(uint64_t& sent_us, const Turn& turn) {
-  if (sent_us != 0) stage_times_.replication.AddSpan(std::exchange(sent_us, 0), turn.steady_us);
-}
-
-void Primary::EndRound(Batch& batch) {
-  if (batch.round != 0) rounds_.erase(batch.round);
-  batch.round = 0;
 }
 
 }  // namespace kindred

@@ -39,7 +39,7 @@
 // write, so a hot key costs one round for all that have gathered, be they commands, transactions or
 // scripts. Its way:
 //
-//   keys (key_queues.h) -> grant? -> base? -> compute -> write                        -> answer
+//   keys (key_locks.h) -> grant? -> base? -> compute -> write                        -> answer
 //     ^                                          |    \-> check (a quorum has the same) -> answer
 //     \--------- records that were missed <-----/
 //
@@ -55,22 +55,23 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <functional>
 #include <memory>
-#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
-#include "absl/container/flat_hash_map.h"
-#include "base/duration_histogram.h"
 #include "primary/fallback_actors.h"
-#include "primary/key_queues.h"
+#include "primary/fast_path.h"
+#include "primary/key_locks.h"
 #include "primary/operation_batch.h"
+#include "primary/read_pauses.h"
 #include "primary/replier.h"
+#include "primary/share_participant.h"
+#include "primary/stage_times.h"
+#include "primary/unknown_writes.h"
+#include "primary/write_tracker.h"
 #include "proposer/group_fetcher.h"
 #include "proposer/guarded_write.h"
 #include "proposer/held_grants.h"
@@ -84,41 +85,17 @@
 
 namespace kindred {
 
-struct Share;
-
 class Primary final : private HeldGrants::Owner {
  public:
   Primary(Stripe& stripe, const PrimaryDeps& deps, std::span<FrameSender> senders, uint32_t index);
   ~Primary();
 
-  struct Origin {
-    uint64_t request = 0;  // of this loop
-    Peer sender = kSelf;
-    Attempt attempt;  // a first one
-  };
-  // Runs a command on one key, and adds its write to this loop's frame. Stripe::CommitLogged has to
-  // follow. Its outcome comes as a Handover, which is kNotHere if no replica has taken it.
-  // A command that changes nothing is answered at once if the entry `is_leased`.
-  // False: nothing was done, and it needs an operation.
-  bool TryWrite(const Request& request, const Origin& origin, CachedRecord& entry, uint32_t vnode,
-                absl::FunctionRef<bool()> is_leased, const Turn& turn);
+  FastPath& fast_path() { return fast_path_; }
 
-  // The same for a share of the job's part, whose entries the caller has pinned once.
-  bool TryPrepareShare(const Job& part, const Share& share, uint64_t request,
-                       const CachedRecords& entries, uint32_t vnode, const Turn& turn);
-  void FetchForWrite(uint32_t vnode);  // a hint that TryWrite follows
-
-  struct ReadPause {
-    std::shared_ptr<const Share> share;
-    uint64_t ticket = 0;   // see Part
-    uint64_t request = 0;  // of `loop`; 0: it has been answered
-    uint32_t loop = 0;
-    uint64_t until_ms = 0;
-  };
-  // kLater: a Handover follows, which is kDone when no write of the keys is in flight any more.
-  enum class Paused : uint8_t { kNow, kLater, kRefused };
-  // New writes of the share's keys wait until its reader resumes them, or for a short time.
-  Paused Pause(ReadPause pause, const Turn& turn);
+  // See ReadPauses.
+  ReadPauses::Paused Pause(ReadPause pause, const Turn& turn) {
+    return pauses_.Pause(std::move(pause), turn);
+  }
   void Resume(uint64_t ticket, const Turn& turn);
 
   // Takes this loop's job `id`, with its keys' entries. Its outcome comes as a Handover, maybe at
@@ -147,16 +124,16 @@ class Primary final : private HeldGrants::Owner {
   void OnNack(Peer from, const Changes::Place& place, const Nack& nack, const Turn& turn);
   // What the tally of a share's part has counted. True: the share has voted.
   bool OnPartTally(const SentFrame& frame, size_t index, const Turn& turn);
-  // What becomes of a transaction of which this primary may keep shares. They are shown as long
-  // as `keys_left`, which counts down, is above 0. False: some are left for another call.
-  // Drain has to follow if it has_queues(), once the stripe's group batch is committed.
+
+  // See ShareParticipant. If it has_queues(), Drain has to follow OnVerdict, once the stripe's
+  // group batch is committed.
   bool OnVerdict(const Verdict& verdict, size_t* keys_left, const Turn& turn);
-  bool has_queues() const { return !queues_.empty(); }
-  void Drain(const Turn& turn);  // begins the batches that can begin
-  // Adds the decisions of the shares that are prepared and wait for their verdict.
-  void ListPrepared(std::set<std::string>* decisions);
-  // The decision cannot be looked up: refuses the commands that wait for its shares.
   void OnInDoubt(const std::string& decision, const Turn& turn);
+  void ListPrepared(std::set<std::string>* decisions);
+
+  bool has_queues() const { return locks_.has_queues(); }
+  void Drain(const Turn& turn);  // starts the operations that can lock their keys
+
   // The records that a batch has missed (Outbox::Missed), in that order.
   void OnFound(uint64_t batch, const CachedRecords& entries, const Turn& turn);
   // The own log has got to where a round asked to hear of it.
@@ -180,14 +157,9 @@ class Primary final : private HeldGrants::Owner {
   // As a replica, this node has granted the vnode to `actor`.
   void OnGranted(uint32_t vnode, uint64_t actor, const Turn& turn);
 
-  // How long writes have waited before they were sent, and then for their quorum.
-  struct StageTimes {
-    DurationHistogram queue;
-    DurationHistogram replication;
-  };
   const StageTimes& stage_times() const { return stage_times_; }
 
-  bool idle() const { return queues_.empty() && writes_.empty(); }
+  bool idle() const { return !has_queues() && writes_.empty(); }
   // Nothing is being written.
   bool IsAtRest();
   // Record keys of all that has begun and is not over.
@@ -201,7 +173,7 @@ class Primary final : private HeldGrants::Owner {
   using State = BatchState;
 
   // --- a batch's way (primary.cc)
-  void Begin(const OperationPtr& first, const Turn& turn);
+  void Begin(Batch& batch, const Turn& turn);
   void Start(Batch& batch, const Turn& turn);
   static void TakeReplicas(Batch& batch, const Turn& turn);
   void PassOn(Batch& batch, const Turn& turn);
@@ -210,17 +182,11 @@ class Primary final : private HeldGrants::Owner {
   bool WaitsForGrant(uint64_t batch) const override;
   void OnGrantEnded(uint64_t batch, bool granted, const Turn& turn) override;
 
-  void End(Batch& batch);
-  void EndWithoutQuorum(Batch& batch, Outcome outcome, const Turn& turn);
   void Tick(Batch& batch, const Turn& turn);
   // For its operations, and those that wait for their keys.
   void RenewDeadlines(Batch& batch, const RequestCost& cost, const Turn& turn);
-  // A tick looks only at what is due.
-  void ScheduleTick(Batch& batch, uint64_t at_ms);
-  void ScheduleTick(PendingWrite& write, uint64_t at_ms);
   void TickDue(const Turn& turn);
-  // The batches that have some of these keys, by number.
-  std::vector<Batch*> HoldersOf(const CachedRecords& entries) const;
+  void TimeSent(Batch& batch, const Turn& turn);
 
   // --- batches (primary_batch.cc)
   void Gather(Batch& batch, const Turn& turn);
@@ -238,47 +204,14 @@ class Primary final : private HeldGrants::Owner {
   void AnswerWritten(Batch& batch, const Turn& turn);
   void RunAgain(Batch& batch, const Turn& turn);
   void AwaitReplicas(Batch& batch, const Turn& turn);  // it starts anew with a later tick
-  bool IsHeld(std::span<CachedRecord* const> entries) const;
-  bool AwaitsFlush(Batch& batch, const Turn& turn);  // true: it starts anew with a later tick
-  bool IsFlushedSince(const std::string& decision, const BaseRecords& base) const;
+  bool AwaitsFlush(Batch& batch, const Turn& turn);    // true: it starts anew with a later tick
   void GiveUpWrite(Batch& batch, bool taken);
-  uint64_t Abandon(GuardedWrite& write, bool taken);
   PendingWrite* WriteAt(const SentFrame& frame, size_t index);  // null: it is over
   void JoinStep(std::string_view key, uint64_t time, Peer from, const Standing& standing,
                 const Turn& turn);
 
-  // --- shares of transactions (primary_share.cc)
-  void QueueShare(const OperationPtr& share, const Turn& turn);
-  CachedRecords Unlock(const Operation& share);  // returns its keys that were not locked for it
-  bool MustAbortNoWait(const Commands& share, const CachedRecords& entries,
-                       const ClusterView& view);
-  void AwaitVerdict(PendingWrite& share, const Turn& turn);
-
-  // --- the write of one command or share (primary_command.cc)
-  bool IsFree(const CachedRecord& entry, uint32_t own_pins) const;
-  bool IsReady(const Consistency& consistency, const BaseRecords& base, uint32_t vnode,
-               const Turn& turn);
-  bool MayWriteAtOnce(const Request& request, const Origin& origin, const BaseRecords& base,
-                      uint32_t vnode, const Turn& turn);
-  std::optional<Change> RunAtOnce(const Request& request, const Record& record, uint32_t vnode,
-                                  PendingReply* command, const Turn& turn);
-  void EvaluateCommand(PendingWrite& write, const Turn& turn);
-  void TickCommand(PendingWrite& write, const Turn& turn);
-  void EndCommand(PendingWrite& write, const Turn& turn);
-
-  // --- pauses for readers (primary_pauses.cc)
-  Paused StateOf(const ReadPause& pause);
-  bool IsPaused(std::span<CachedRecord* const> entries, uint64_t last_reader = UINT64_MAX) const;
-  bool IsOver(uint64_t pause_until_ms, const Turn& turn) const;
-  bool AwaitsReaders(Batch& batch, const Turn& turn);  // true: it begins anew after them
-  void MakeWayFor(const Operation& operation);
-  void EndPauses(const Turn& turn);  // that are over
-  void AnswerReaders(const Turn& turn);
-
   // --- what it may compute from (primary_base.cc)
-  bool IsFresh(const BaseRecords& base, uint32_t vnode) const;
   void NeedBase(Batch& batch, const Turn& turn);
-  void DoubtBase(Batch& batch);
   void AskOthers(Batch& batch, State state, const Turn& turn);
   void AskSilent(const Batch& batch, const Turn& turn);
   bool MayKeepRound(const Batch& batch, const Turn& turn) const;
@@ -300,16 +233,8 @@ class Primary final : private HeldGrants::Owner {
   void StartLocal(Batch& batch, const Turn& turn);
   void WriteLocal(Batch& batch, const Turn& turn);
   void PassToAllSites(Batch& batch, const Turn& turn);
-  bool MayHoldUpLocal(const Turn& turn) const;
   bool MayHoldUpLocal(const Batch& batch, const Turn& turn) const;
   bool HoldsUpLocal(const Batch& batch, const Turn& turn) const;
-
-  // --- rounds
-  Batch* BatchOf(uint64_t round, State state);
-  void BeginRound(Batch& batch, State state, const Turn& turn);
-  void EndRound(Batch& batch);
-  void TimeSent(Batch& batch, const Turn& turn);
-  void TimeReplicated(uint64_t& sent_us, const Turn& turn);
 
   Stripe& stripe_;
   const PrimaryDeps& deps_;
@@ -317,28 +242,19 @@ class Primary final : private HeldGrants::Owner {
   HeldGrants grants_;
   const GuardedWrite::Deps write_deps_;
   PendingWrites writes_;
-  OperationQueues queues_;
+  UnknownWrites unknown_;
+  StageTimes stage_times_;
+  KeyLocks locks_;
   Replier replier_;
+  WriteTracker tracker_;
+  ReadPauses pauses_;
+  ShareParticipant participant_;
+  FastPath fast_path_;
   FallbackActors fallback_actors_;
   GroupFetcher fetcher_;
   std::vector<std::weak_ptr<const Operation>> conclusions_;  // that wait or run
-  // Keys of which a guarded write has come to an unknown end, until a later one is decided.
-  std::set<std::string, std::less<>> unknown_;
-  uint64_t last_round_ = 0;
-  // By number: the order of what is done with many can be seen from outside.
-  absl::btree_map<uint64_t, std::unique_ptr<Batch>> batches_;
-  absl::flat_hash_map<uint64_t, Batch*> rounds_;
-  // Numbers of batches, so that no step has to search them all.
-  absl::btree_set<std::pair<uint64_t, uint64_t>> timers_;  // behind their due_ms
-  absl::btree_set<std::pair<uint64_t, uint64_t>> locks_;   // kHeld, behind a hash of the decision
-  absl::btree_set<uint64_t> awaiting_conclusion_;
-  absl::btree_set<uint64_t> lacking_group_;
-  std::vector<uint64_t> paused_batches_;  // some may have ended
-  std::vector<ReadPause> pauses_;
-  bool looks_at_all_ = false;    // the next tick does
-  uint64_t ticked_view_ = 0;     // the version of the last tick's view
-  uint64_t local_until_ms_ = 0;  // the latest deadline of a local write
-  StageTimes stage_times_;
+  bool ticks_all_ = false;                                   // everything is due at the next tick
+  uint64_t ticked_view_ = 0;                                 // the version of the last tick's view
 };
 
 }  // namespace kindred

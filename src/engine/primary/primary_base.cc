@@ -15,11 +15,6 @@ constexpr uint64_t kAskedKeysPerMs = 20;
 
 }  // namespace
 
-bool Primary::IsFresh(const BaseRecords& base, uint32_t vnode) const {
-  const uint64_t since = grants_.SinceOf(vnode);
-  return since != 0 && (grants_.IsFresh(vnode) || base.AreFresh(since));
-}
-
 // The first touch of a key under an unbroken grant reads a quorum; from then on our own record is
 // known to be fresh.
 void Primary::NeedBase(Batch& batch, const Turn& turn) {
@@ -28,10 +23,10 @@ void Primary::NeedBase(Batch& batch, const Turn& turn) {
   const std::string& decision = first.job.commands->decision;
   if (!decision.empty() && !deps_.decisions.Find(decision).value_or(true)) {
     if (!first.answered) replier_.AnswerNoQuorum(first, Outcome::kUnknown, 0, turn);
-    return End(batch);
+    return tracker_.End(batch);
   }
   const bool alone = batch.replicas.size() == 1;
-  const bool fresh = IsFresh(batch.base, batch.vnode);
+  const bool fresh = grants_.IsFresh(batch.base, batch.vnode);
   batch.base.ForgetOthers();
   batch.has_asked = alone;
   if (AwaitsConclusion(batch, turn)) return;
@@ -39,17 +34,13 @@ void Primary::NeedBase(Batch& batch, const Turn& turn) {
   asks ? AskOthers(batch, State::kBase, turn) : Compute(batch, alone, turn);
 }
 
-void Primary::DoubtBase(Batch& batch) {
-  batch.base.MarkDoubtful();
-  grants_.Doubt(batch.vnode);
-}
-
 // A majority's records are enough; but where a read has found that replicas differ, all who can be
 // reached are asked first, because the one that differs may be the one that the majority leaves
 // out.
 void Primary::AskOthers(Batch& batch, State state, const Turn& turn) {
   CHECK(state == State::kBase || state == State::kCheck);
-  BeginRound(batch, state, turn);
+  tracker_.BeginRound(batch, state, turn);
+  tracker_.ScheduleTick(batch, turn.now_ms + AskAgainMs(batch.asked_again, *turn.view));
   const PeerList reachable = turn.view->ReachableOf(batch.replicas);
   const bool confirms = std::any_of(batch.operations.begin(), batch.operations.end(),
                                     [](const auto& operation) { return operation->confirm; });
@@ -83,7 +74,7 @@ bool Primary::MayKeepRound(const Batch& batch, const Turn& turn) const {
     return batch.replicas.epoch() == replicas.epoch() &&
            batch.replicas.IsMajority(turn.view->AliveOf(batch.replicas));
   }
-  const bool is_needed = batch.state == State::kCheck || !IsFresh(batch.base, batch.vnode);
+  const bool is_needed = batch.state == State::kCheck || !grants_.IsFresh(batch.base, batch.vnode);
   return is_needed && batch.replicas.IsSameAs(replicas) && grants_.Has(batch.vnode, turn) &&
          grants_.SinceOf(batch.vnode) == batch.asked_since;
 }
@@ -92,14 +83,14 @@ bool Primary::MayKeepRound(const Batch& batch, const Turn& turn) const {
 void Primary::TickQuestion(Batch& batch, uint64_t over_ms, const Turn& turn) {
   const uint64_t ask_at_ms = batch.round_ms + AskAgainMs(batch.asked_again, *turn.view) +
                              batch.base.size() * (batch.asked_again + 1) / kAskedKeysPerMs;
-  ScheduleTick(batch, ask_at_ms);
+  tracker_.ScheduleTick(batch, ask_at_ms);
   if (over_ms < ask_at_ms) return;
   ++batch.asked_again;
   if (MayKeepRound(batch, turn)) {
     batch.round_ms = turn.now_ms;
     return AskSilent(batch, turn);
   }
-  EndRound(batch);
+  tracker_.EndRound(batch);
   if (batch.operations.front()->is_local) return StartLocal(batch, turn);
   if (!grants_.Has(batch.vnode, turn)) return NeedGrant(batch, turn);  // without it no word counts
   batch.state == State::kBase ? NeedBase(batch, turn) : AskOthers(batch, State::kCheck, turn);
@@ -107,14 +98,14 @@ void Primary::TickQuestion(Batch& batch, uint64_t over_ms, const Turn& turn) {
 
 void Primary::OnTell(Peer from, Tell tell, const Turn& turn) {
   SLOW_CHECK(stripe_.mutex().IsHeld());
-  Batch* batch = BatchOf(tell.id, State::kBase);
-  if (batch == nullptr) batch = BatchOf(tell.id, State::kCheck);
+  Batch* batch = tracker_.OfRound(tell.id, State::kBase);
+  if (batch == nullptr) batch = tracker_.OfRound(tell.id, State::kCheck);
   if (batch == nullptr) return;
   for (const Tell::Item& item : tell.items) {
     if (!item.same && !deps_.clock.HearRecord(item.record, turn.now_ms)) return;
   }
   if (!batch->base.OnTell(from, std::move(tell))) return;
-  EndRound(*batch);
+  tracker_.EndRound(*batch);
   batch->has_asked = true;
   if (batch->operations.front()->is_local) {
     WriteLocal(*batch, turn);
@@ -144,22 +135,22 @@ bool Primary::AwaitsConclusion(Batch& batch, const Turn& turn) {
     if (whole != nullptr) groups.push_back(std::move(whole));
   }
   if (groups.size() == known && !batch.lacks_group) return false;
-  DoubtBase(batch);
-  EndRound(batch);
+  batch.DoubtBase(grants_);
+  tracker_.EndRound(batch);
   if (batch.lacks_group) {
     // It is as if the answers had been lost.
     batch.state = State::kBase;
-    lacking_group_.insert(batch.number);
+    tracker_.AwaitGroup(batch);
     batch.round_ms = turn.now_ms;
-    ScheduleTick(batch, turn.now_ms);
+    tracker_.ScheduleTick(batch, turn.now_ms);
     return true;
   }
   batch.state = State::kAwaitsConclusion;
-  awaiting_conclusion_.insert(batch.number);
+  tracker_.AwaitConclusion(batch);
   batch.awaited_decisions.clear();
   for (const UndecidedGroup& group : groups) batch.awaited_decisions.push_back(group->decision);
   turn.out->conclusions.push_back({std::move(groups)});
-  if (known > 0) End(batch);
+  if (known > 0) tracker_.End(batch);
   return true;
 }
 
@@ -177,11 +168,10 @@ void Primary::OnGroupTell(GroupTell tell, const Turn& turn) {
   SLOW_CHECK(stripe_.mutex().IsHeld());
   if (UndecidedGroup group = fetcher_.OnTell(std::move(tell), turn))
     turn.out->conclusions.push_back({{std::move(group)}});
-  for (const uint64_t number : std::exchange(lacking_group_, {})) {
-    const auto batch = batches_.find(number);
-    if (batch != batches_.end() && batch->second->state == State::kBase &&
-        batch->second->lacks_group)
-      NeedGrant(*batch->second, turn);
+  for (const uint64_t number : tracker_.TakeAwaitingGroup()) {
+    Batch* const batch = locks_.Find(number);
+    if (batch != nullptr && batch->state == State::kBase && batch->lacks_group)
+      NeedGrant(*batch, turn);
   }
   Drain(turn);
 }
@@ -194,7 +184,7 @@ void Primary::OnConcluded(const Batch& batch) {
     return IsConcluded(*group, batch.write->message().concluded);
   };
   for (CachedRecord* entry : batch.base.entries()) {
-    queues_.ForWaiting(entry, [&](Operation& other) {
+    locks_.ForWaiting(entry, [&](Operation& other) {
       if (!other.concludes.empty() && std::ranges::all_of(other.concludes, is_concluded))
         other.deadline_ms = 0;
     });
@@ -208,7 +198,7 @@ bool Primary::IsConcluding(const std::vector<UndecidedGroup>& groups) const {
     const auto other = each.lock();
     return other != nullptr && !other->answered && HasGroups(other->concludes, groups);
   };
-  return awaiting_conclusion_.empty() && std::ranges::any_of(conclusions_, has_them);
+  return tracker_.awaiting_conclusion().empty() && std::ranges::any_of(conclusions_, has_them);
 }
 
 // What waits for a conclusion goes back to the front of its queues, and the conclusion before it.
@@ -221,13 +211,13 @@ void Primary::Conclude(const OperationPtr& operation, const Turn& turn) {
   conclusions_.push_back(operation);
   const bool is_large = std::ranges::any_of(operation->concludes,
                                             [](const auto& group) { return IsLargeGroup(*group); });
-  for (Batch* batch : HoldersOf(operation->entries)) {
+  for (Batch* batch : locks_.HoldersOf(operation->entries)) {
     const Operation& first = *batch->operations.front();
     const bool seeks_base = (batch->state == State::kGrant || batch->state == State::kBase) &&
                             first.is_guarded && first.concludes.empty();
     if (batch->state == State::kAwaitsConclusion || (is_large && seeks_base)) Requeue(*batch);
   }
-  queues_.AddFirst(operation);
+  locks_.EnqueueFirst(operation);
   Drain(turn);
 }
 

@@ -7,8 +7,8 @@
 
 #include "base/check.h"
 #include "base/excused.h"
-#include "base/hash.h"
 #include "primary/batch_run.h"
+#include "primary/flush_checks.h"
 #include "primary/long_work.h"
 #include "primary/primary.h"
 #include "resp/errors.h"
@@ -46,7 +46,7 @@ void Primary::Gather(Batch& batch, const Turn& turn) {
   if (!MayShareRound(*first)) return;
   size_t scripts = first->job.commands->HasScripts() ? 1 : 0, bytes = 0;
   bool may_write = first->job.commands->MayWrite();
-  queues_.Gather(first, [&](const OperationPtr& next, std::span<CachedRecord* const> new_keys) {
+  locks_.Gather(first, [&](const OperationPtr& next, std::span<CachedRecord* const> new_keys) {
     const Commands& commands = *next->job.commands;
     if (batch.operations.size() == 1) {
       if (!batch.replicas.IsMajority(turn.view->ReachableOf(batch.replicas))) return false;
@@ -76,7 +76,7 @@ void Primary::Gather(Batch& batch, const Turn& turn) {
 
 void Primary::Compute(Batch& batch, bool validated, const Turn& turn) {
   // Rule 2: the base is a majority's, as asked just now or under the same unbroken grant.
-  CHECK(batch.has_asked || IsFresh(batch.base, batch.vnode) ||
+  CHECK(batch.has_asked || grants_.IsFresh(batch.base, batch.vnode) ||
         Excused(deps_.settings.rules.quorum_base));
   CHECK(batch.has_asked || !validated);
   if (batch.operations.front()->is_guarded) batch.confirming = false;
@@ -91,25 +91,25 @@ void Primary::Compute(Batch& batch, bool validated, const Turn& turn) {
   }
   if (RefuseDisplaced(batch, turn)) return;
   if (Operation& share = *batch.operations.front();
-      IsFlushedSince(share.job.commands->decision, batch.base)) {
+      IsFlushedSince(share.job.commands->decision, batch.base, deps_.settings.rules)) {
     if (!share.answered) replier_.AnswerNil(share, turn);
-    return End(batch);
+    return tracker_.End(batch);
   }
   if (NeedsWorker(batch, turn)) {
     // The next base may leave out the replica that differs, and the result would never fit.
     if (batch.base.AnyDiffers()) return RewriteFirst(batch, turn);
-    EndRound(batch);
-    ScheduleTick(batch, turn.now_ms);
+    tracker_.EndRound(batch);
+    tracker_.ScheduleTick(batch, turn.now_ms);
     return StartWorker(deps_, stripe_, batch, turn);
   }
 
   const size_t known_keys = batch.base.size();
-  BatchRun run({deps_, stripe_, grants_, queues_, replier_}, batch, turn);
+  BatchRun run({deps_, stripe_, grants_, locks_, replier_}, batch, turn);
   run.Run();
-  if (batch.answered()) return End(batch);
+  if (batch.answered()) return tracker_.End(batch);
   if (run.has_met_long()) return Requeue(batch);
   if (!run.missed().empty()) {
-    EndRound(batch);
+    tracker_.EndRound(batch);
     batch.state = State::kAwaitsRecords;
     return turn.out->missed.push_back({batch.vnode, batch.number, std::move(run.missed())});
   }
@@ -193,19 +193,18 @@ void Primary::EndUnchanged(Batch& batch, bool validated, bool has_retry, const T
   for (const OperationPtr& operation : batch.operations) {
     if (!operation->answered) replier_.AnswerDone(*operation, after, turn);
   }
-  if (!holds || deps_.decisions.Find(first.job.commands->decision).has_value()) return End(batch);
-  EndRound(batch);
-  CHECK(batch.answered());
-  batch.state = State::kHeld;
-  locks_.emplace(Hash64(first.job.commands->decision), batch.number);
-  ScheduleTick(batch, turn.now_ms);
+  if (!holds || deps_.decisions.Find(first.job.commands->decision).has_value())
+    return tracker_.End(batch);
+  tracker_.EndRound(batch);
+  locks_.Hold(batch);
+  tracker_.ScheduleTick(batch, turn.now_ms);
 }
 
 void Primary::OnFound(uint64_t number, const CachedRecords& entries, const Turn& turn) {
   SLOW_CHECK(stripe_.mutex().IsHeld());
-  const auto found = batches_.find(number);
-  if (found == batches_.end()) return;
-  Batch& batch = *found->second;
+  Batch* const found = locks_.Find(number);
+  if (found == nullptr) return;
+  Batch& batch = *found;
   CHECK(batch.state == State::kAwaitsRecords);
   batch.missed_by.resize(entries.size(), batch.operations.front().get());  // those of a worker
   absl::flat_hash_set<const CachedRecord*> has;  // of the operation at hand
@@ -226,10 +225,10 @@ void Primary::Requeue(Batch& batch) {
   for (auto each = batch.operations.rbegin(); each != batch.operations.rend(); ++each) {
     if ((*each)->answered) continue;
     (*each)->has_returned = true;
-    const bool is_last = Sabotaged(deps_.settings.rules.return_to_front) && queues_.Add(*each);
-    if (!is_last) queues_.AddFirst(*each);
+    const bool is_last = Sabotaged(deps_.settings.rules.return_to_front) && locks_.Enqueue(*each);
+    if (!is_last) locks_.EnqueueFirst(*each);
   }
-  End(batch);
+  tracker_.End(batch);
 }
 
 }  // namespace kindred

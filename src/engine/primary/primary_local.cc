@@ -22,7 +22,7 @@ void Primary::StartLocal(Batch& batch, const Turn& turn) {
   batch.replicas = *site;
   batch.operations.front()->need = site->Majority();
   if (!site->IsMajority(turn.view->ReachableOf(*site)))
-    return EndWithoutQuorum(batch, Outcome::kRefused, turn);
+    return tracker_.EndWithoutQuorum(batch, Outcome::kRefused, turn);
   batch.base.ForgetOthers();
   if (site->size() == 1 || Sabotaged(deps_.settings.rules.local_base))
     return WriteLocal(batch, turn);
@@ -49,22 +49,18 @@ void Primary::WriteLocal(Batch& batch, const Turn& turn) {
 // To ask for a grant here would take it from the vnode's primary.
 void Primary::PassToAllSites(Batch& batch, const Turn& turn) {
   replier_.Return(*batch.operations.front(), {FailureReason::kNeedsAllSites}, 0, turn);
-  End(batch);
+  tracker_.End(batch);
 }
 
 // Also one on another key, which waits behind a transaction that waits for this batch.
 bool Primary::MayHoldUpLocal(const Batch& batch, const Turn& turn) const {
-  return MayHoldUpLocal(turn) && !batch.operations.front()->is_local;
-}
-
-bool Primary::MayHoldUpLocal(const Turn& turn) const {
-  return turn.now_ms < local_until_ms_ && !Sabotaged(deps_.settings.rules.yield_to_local);
+  return tracker_.MayHoldUpLocal(turn) && !batch.operations.front()->is_local;
 }
 
 bool Primary::HoldsUpLocal(const Batch& batch, const Turn& turn) const {
   if (!MayHoldUpLocal(batch, turn)) return false;
   return std::ranges::any_of(batch.base.entries(), [this](CachedRecord* entry) {
-    return queues_.AnyWaits(entry, [](const Operation& other) { return other.is_local; });
+    return locks_.AnyWaits(entry, [](const Operation& other) { return other.is_local; });
   });
 }
 

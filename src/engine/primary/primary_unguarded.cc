@@ -23,7 +23,7 @@ void Primary::StartUnguarded(Batch& batch, const Turn& turn) {
   batch.confirming = batch.replicas.IsMajority(reachable);
   if (batch.confirming) return NeedGrant(batch, turn);
   operation.need == 1 ? WriteUnguarded(batch, false, turn)
-                      : EndWithoutQuorum(batch, Outcome::kRefused, turn);
+                      : tracker_.EndWithoutQuorum(batch, Outcome::kRefused, turn);
 }
 
 bool Primary::HearsContext(Batch& batch, const Record& base, const Context& seen,
@@ -31,7 +31,7 @@ bool Primary::HearsContext(Batch& batch, const Record& base, const Context& seen
   if (deps_.clock.Hear(seen, turn.now_ms) && deps_.clock.HearRecord(base, turn.now_ms)) return true;
   replier_.Reject(*batch.operations.front(),
                   "ERR the context names a time that is too far ahead; nothing was done", turn);
-  End(batch);
+  tracker_.End(batch);
   return false;
 }
 
@@ -42,7 +42,7 @@ void Primary::TrySloppyQuorum(Batch& batch, const Turn& turn) {
       (turn.view->topology().is_moving() || deps_.cluster.stands_down()) && !with.is_lasting;
   if (!waits &&
       !UnguardedWrite::MayUseFallbacks(deps_, *batch.operations.front(), batch.replicas, with))
-    return EndWithoutQuorum(batch, Outcome::kRefused, turn);
+    return tracker_.EndWithoutQuorum(batch, Outcome::kRefused, turn);
   if (with.is_lasting) {
     BeginUnguarded(batch, turn)
         .SendWithFallbacks(with, unknown_.contains(batch.key()), fallback_actors_, turn);
@@ -53,7 +53,8 @@ void Primary::TrySloppyQuorum(Batch& batch, const Turn& turn) {
 
 UnguardedWrite& Primary::BeginUnguarded(Batch& batch, const Turn& turn) {
   batch.confirming = false;
-  BeginRound(batch, State::kUnguarded, turn);
+  tracker_.BeginRound(batch, State::kUnguarded, turn);
+  TimeSent(batch, turn);
   const ReplicaSet& all =
       batch.operations.front()->is_local ? turn.view->ReplicasOf(batch.vnode) : batch.replicas;
   batch.unguarded = std::make_unique<UnguardedWrite>(stripe_, deps_, replier_,
@@ -75,7 +76,7 @@ void Primary::OnUnguardedAnswer(Peer from, uint64_t round, bool is_taken, const 
   } else {
     deps_.changes.OnNack(from, place);
   }
-  if (Batch* batch = BatchOf(round, State::kUnguarded)) {
+  if (Batch* batch = tracker_.OfRound(round, State::kUnguarded)) {
     is_taken ? batch->unguarded->OnAck(from) : batch->unguarded->OnNack(from);
     EvaluateUnguarded(*batch, turn);
   }
@@ -85,14 +86,14 @@ void Primary::OnUnguardedAnswer(Peer from, uint64_t round, bool is_taken, const 
 void Primary::EvaluateUnguarded(Batch& batch, const Turn& turn) {
   if (batch.unguarded->needs_guard()) {
     if (batch.operations.front()->is_local) return PassToAllSites(batch, turn);
-    EndRound(batch);
+    tracker_.EndRound(batch);
     batch.operations.front()->is_guarded = batch.operations.front()->job.consistency.strict = true;
     return Start(batch, turn);
   }
   batch.unguarded->Evaluate(turn);
-  if (!batch.answered()) return ScheduleTick(batch, turn.now_ms);
-  TimeReplicated(batch.sent_us, turn);
-  End(batch);
+  if (!batch.answered()) return tracker_.ScheduleTick(batch, turn.now_ms);
+  stage_times_.AddReplicated(batch.sent_us, turn.steady_us);
+  tracker_.End(batch);
 }
 
 }  // namespace kindred

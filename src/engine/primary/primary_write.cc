@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "base/check.h"
+#include "primary/flush_checks.h"
 #include "primary/primary.h"
 #include "proposer/named_changes.h"
-#include "request/decision_key.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -26,7 +26,7 @@ void Primary::Write(Batch& batch, std::vector<Change> changes, const Turn& turn)
   // Replicas that have come to the next epoch would ignore it, and its outcome would be unknown.
   // Whoever has replaced the view and then found this primary at rest is seen here, under the lock.
   if (turn.view->paused() || turn.view->version() != deps_.cluster.view_version()) {
-    EndRound(batch);
+    tracker_.EndRound(batch);
     return AwaitReplicas(batch, turn);
   }
   if (AwaitsFlush(batch, turn)) return;
@@ -44,7 +44,7 @@ void Primary::Write(Batch& batch, std::vector<Change> changes, const Turn& turn)
                    &named)) {
     if (until == UINT64_MAX || grants_.Has(batch.vnode, turn)) return RunAgain(batch, turn);
     // The grant has run out meanwhile. If it is renewed without a break, the base is still fresh.
-    EndRound(batch);
+    tracker_.EndRound(batch);
     return NeedGrant(batch, turn);
   }
   auto& [message, entries, patches, history] = named;
@@ -63,7 +63,8 @@ void Primary::Write(Batch& batch, std::vector<Change> changes, const Turn& turn)
   }
   const RequestCost cost{.written_keys = entries.size()};
   if (ExtraTimeMs(cost, turn) > 0) RenewDeadlines(batch, cost, turn);
-  BeginRound(batch, State::kWrite, turn);
+  tracker_.BeginRound(batch, State::kWrite, turn);
+  TimeSent(batch, turn);
   message.id = batch.round;
   message.of_epoch = batch.replicas.epoch();
   if (batch.write != nullptr) writes_.Remove(*batch.write);
@@ -79,12 +80,12 @@ void Primary::Evaluate(Batch& batch, const Turn& turn) {
   switch (batch.write->Evaluate(turn)) {
     case GuardedWrite::Outcome::kOpen:
       // Enough have taken it: it waits for a lease to end, or for the disk.
-      if (batch.write->tally().OwnWouldDo()) ScheduleTick(batch, turn.now_ms);
+      if (batch.write->tally().OwnWouldDo()) tracker_.ScheduleTick(batch, turn.now_ms);
       return;
     case GuardedWrite::Outcome::kPrepared:
-      TimeReplicated(batch.sent_us, turn);
+      stage_times_.AddReplicated(batch.sent_us, turn.steady_us);
       AnswerWritten(batch, turn);
-      return AwaitVerdict(*batch.write, turn);
+      return participant_.AwaitVerdict(*batch.write, turn);
     case GuardedWrite::Outcome::kRejected:
       return RunAgain(batch, turn);
     case GuardedWrite::Outcome::kUnknown:
@@ -94,15 +95,12 @@ void Primary::Evaluate(Batch& batch, const Turn& turn) {
           replier_.AnswerNoQuorum(*operation, Outcome::kRefused, batch.got(), turn);
       }
       GiveUpWrite(batch, true);
-      return EndWithoutQuorum(batch, Outcome::kUnknown, turn);
+      return tracker_.EndWithoutQuorum(batch, Outcome::kUnknown, turn);
     case GuardedWrite::Outcome::kDecided:
       break;
   }
-  TimeReplicated(batch.sent_us, turn);
-  if (!unknown_.empty()) {
-    for (const CachedRecord* entry : batch.base.entries())
-      unknown_.erase(std::string(entry->key()));
-  }
+  stage_times_.AddReplicated(batch.sent_us, turn.steady_us);
+  unknown_.OnCommitted(batch.base.entries());
   if (batch.confirming)
     return batch.operations.front()->is_guarded ? Requeue(batch)
                                                 : WriteUnguarded(batch, true, turn);
@@ -110,8 +108,8 @@ void Primary::Evaluate(Batch& batch, const Turn& turn) {
   AnswerWritten(batch, turn);
   // More replicas may have been asked for than there are to be had.
   if (!batch.answered() && !batch.write->tally().AllAnswered())
-    return ScheduleTick(batch, turn.now_ms);
-  EndWithoutQuorum(batch, Outcome::kUnknown, turn);
+    return tracker_.ScheduleTick(batch, turn.now_ms);
+  tracker_.EndWithoutQuorum(batch, Outcome::kUnknown, turn);
 }
 
 void Primary::AnswerWritten(Batch& batch, const Turn& turn) {
@@ -128,56 +126,32 @@ void Primary::AnswerWritten(Batch& batch, const Turn& turn) {
 
 void Primary::GiveUpWrite(Batch& batch, bool taken) {
   if (batch.state != State::kWrite || batch.write->decided()) return;
-  const uint64_t undone = Abandon(*batch.write, taken);
+  const uint64_t undone = unknown_.Abandon(*batch.write, taken);
   for (const OperationPtr& operation : batch.operations) operation->undone = undone;
-}
-
-uint64_t Primary::Abandon(GuardedWrite& write, bool taken) {
-  for (const CachedRecord* entry : write.entries()) {
-    if (taken) unknown_.emplace(entry->key());
-  }
-  return write.Abandon(taken);
 }
 
 // Nobody has taken it.
 void Primary::RunAgain(Batch& batch, const Turn& turn) {
   GiveUpWrite(batch, false);
-  EndRound(batch);
-  DoubtBase(batch);
+  tracker_.EndRound(batch);
+  batch.DoubtBase(grants_);
   // Local writes of other sites may spoil every try. The coordinator sends it again.
   if (batch.tries > 0 && HoldsUpLocal(batch, turn))
-    return EndWithoutQuorum(batch, Outcome::kRefused, turn);
+    return tracker_.EndWithoutQuorum(batch, Outcome::kRefused, turn);
   if (++batch.tries < kTriesMax) return NeedGrant(batch, turn);
   AwaitReplicas(batch, turn);
 }
 
 void Primary::AwaitReplicas(Batch& batch, const Turn& turn) {
   batch.state = State::kAwaitsReplicas;
-  ScheduleTick(batch, turn.now_ms);
-}
-
-bool Primary::IsHeld(std::span<CachedRecord* const> entries) const {
-  const uint16_t dbs = deps_.holds.dbs();
-  if (dbs == 0 || Sabotaged(deps_.settings.rules.hold_writes)) return false;
-  return std::ranges::any_of(entries, [dbs](const CachedRecord* entry) {
-    return (dbs & BitOfDb(DbOf(entry->key()))) != 0;
-  });
+  tracker_.ScheduleTick(batch, turn.now_ms);
 }
 
 bool Primary::AwaitsFlush(Batch& batch, const Turn& turn) {
-  if (!IsHeld(batch.base.entries())) return false;
-  EndRound(batch);
+  if (!IsHeldByFlush(deps_.holds, deps_.settings.rules, batch.base.entries())) return false;
+  tracker_.EndRound(batch);
   AwaitReplicas(batch, turn);
   return true;
-}
-
-// Every share has later dots than its decision's name. So if a flush ends any share of a
-// transaction, this is true of each that comes after the flush.
-bool Primary::IsFlushedSince(const std::string& decision, const BaseRecords& base) const {
-  if (decision.empty() || Sabotaged(deps_.settings.rules.flush_shares)) return false;
-  uint64_t flushed = 0;
-  for (size_t i = 0; i < base.size(); ++i) flushed = std::max(flushed, base.FlushedOf(i));
-  return flushed != 0 && TimeOfDecision(decision) <= flushed;
 }
 
 PendingWrite* Primary::WriteAt(const SentFrame& frame, size_t index) {
@@ -190,7 +164,7 @@ void Primary::OnAck(Peer from, const SentFrame& frame, size_t index, bool heard,
   SLOW_CHECK(stripe_.mutex().IsHeld());
   if (PendingWrite* write = WriteAt(frame, index)) {
     heard ? write->OnHeard(from) : write->OnAck(from);
-    write->batch != nullptr ? Evaluate(*write->batch, turn) : EvaluateCommand(*write, turn);
+    write->batch != nullptr ? Evaluate(*write->batch, turn) : fast_path_.Evaluate(*write, turn);
   }
   for (const SentFrame::Key& key : frame.KeysOf(index)) {
     if (standing != nullptr && key.size != 0)
@@ -223,17 +197,29 @@ void Primary::OnNack(Peer from, const Changes::Place& place, const Nack& nack, c
     if (nack.holder_is_another && write->replicas().Counts(from))
       grants_.GiveUp(write->vnode(), turn);
     write->OnNack(from);
-    write->batch != nullptr ? Evaluate(*write->batch, turn) : EvaluateCommand(*write, turn);
+    write->batch != nullptr ? Evaluate(*write->batch, turn) : fast_path_.Evaluate(*write, turn);
   }
   Drain(turn);
 }
 
+bool Primary::OnPartTally(const SentFrame& frame, size_t index, const Turn& turn) {
+  SLOW_CHECK(stripe_.mutex().IsHeld());
+  if (PendingWrite* const share = WriteAt(frame, index)) {
+    share->OnAnswers(frame.writes[index].part->answers);
+    fast_path_.Evaluate(*share, turn);
+  }
+  if (const PendingWrite* const share = WriteAt(frame, index)) return share->command.answered;
+  Drain(turn);
+  return true;
+}
+
 void Primary::OnSynced(uint64_t round, const Turn& turn) {
   SLOW_CHECK(stripe_.mutex().IsHeld());
-  if (Batch* batch = BatchOf(round, State::kWrite); batch != nullptr) Evaluate(*batch, turn);
+  if (Batch* batch = tracker_.OfRound(round, State::kWrite); batch != nullptr)
+    Evaluate(*batch, turn);
   if (const uint64_t first = RoundOf(index_, kFirstShareRound); round >= first) {
     PendingWrite* const share = writes_.At(static_cast<uint32_t>(EntryIndex(first, round)));
-    if (share != nullptr && share->batch == nullptr) EvaluateCommand(*share, turn);
+    if (share != nullptr && share->batch == nullptr) fast_path_.Evaluate(*share, turn);
   }
   Drain(turn);
 }

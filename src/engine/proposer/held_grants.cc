@@ -102,6 +102,11 @@ bool HeldGrants::IsFresh(uint32_t vnode) const {
   return held != nullptr && held->fresh_since != 0 && held->fresh_since == held->since;
 }
 
+bool HeldGrants::IsFresh(const BaseRecords& base, uint32_t vnode) const {
+  const uint64_t since = SinceOf(vnode);
+  return since != 0 && (IsFresh(vnode) || base.AreFresh(since));
+}
+
 void HeldGrants::Doubt(uint32_t vnode) {
   Held* const held = Find(vnode);
   if (held == nullptr) return;

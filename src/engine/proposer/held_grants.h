@@ -23,6 +23,7 @@
 
 #include "message/outbox.h"
 #include "message/record_messages.h"
+#include "proposer/base_records.h"
 #include "proposer/primary_deps.h"
 #include "replica/stripe.h"
 #include "request/operation.h"
@@ -51,6 +52,8 @@ class HeldGrants {
   uint64_t SinceOf(uint32_t vnode) const;
   uint64_t UntilOf(uint32_t vnode) const;
   bool IsFresh(uint32_t vnode) const;
+  // Whether these records of the vnode are fresh, so that a write need not read a majority.
+  bool IsFresh(const BaseRecords& base, uint32_t vnode) const;
   // Others may have more of one of its keys than this node.
   void Doubt(uint32_t vnode);
 

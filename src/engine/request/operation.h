@@ -56,7 +56,7 @@ struct Operation : PendingReply {
   // Not 0: the real deadline of a blind share. It aborts at the earlier `deadline_ms` if it still
   // waits for its keys.
   uint64_t full_deadline_ms = 0;
-  // The latest ticket of the readers that it waits for, and for how long (primary_pauses.cc).
+  // The latest ticket of the readers that it waits for, and for how long (read_pauses.h).
   uint64_t last_reader = 0;
   uint64_t paused_until_ms = 0;
   RunChoices choices = {};

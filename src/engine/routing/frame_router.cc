@@ -113,7 +113,7 @@ void FrameRouter::RunFrames(const Turn& turn) {
   std::vector<const Located*> leaving;
   const auto key_of = [this](const Located& command) { return KeyOf(command); };
   const auto fetch = [this](uint32_t vnode) {
-    deps_.primaries.OfVnode(vnode).FetchForWrite(vnode);
+    deps_.primaries.OfVnode(vnode).fast_path().FetchForWrite(vnode);
   };
   const auto run = [&](Stripe& stripe, std::span<const Located> commands) {
     for (const Located& command : commands) {
@@ -140,15 +140,15 @@ bool FrameRouter::TryRun(Stripe& stripe, const Located& command, const Turn& tur
     deps_.loader.Load(stripe, std::string(key));
     return false;
   }
-  const Primary::Origin origin{EntryId(frame->id, index), frame->sender.peer,
-                               AttemptOf(frame->first, index)};
+  const FastPath::Origin origin{EntryId(frame->id, index), frame->sender.peer,
+                                AttemptOf(frame->first, index)};
   const auto is_leased = [&] {
     stripe.CommitLogged();  // as the wish for a lease may log a grant
     return deps_.own_copy.IsLeased(stripe, *entry, command.vnode, turn) ||
            Sabotaged(deps_.settings.rules.unchanged_under_lease);
   };
-  return deps_.primaries[command.stripe].TryWrite(frame->RequestAt(index, &views_), origin, *entry,
-                                                  command.vnode, is_leased, turn);
+  return deps_.primaries[command.stripe].fast_path().TryWrite(
+      frame->RequestAt(index, &views_), origin, *entry, command.vnode, is_leased, turn);
 }
 
 // --- the way back

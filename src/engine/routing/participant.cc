@@ -58,7 +58,7 @@ void Participant::Run(const Job& job, uint64_t request, const Turn& turn) {
     return part.shares[share.index].keys.front().key;
   };
   const auto fetch = [this](uint32_t vnode) {
-    deps_.primaries.OfVnode(vnode).FetchForWrite(vnode);
+    deps_.primaries.OfVnode(vnode).fast_path().FetchForWrite(vnode);
   };
   const auto run = [&](Stripe&, std::span<const Located> shares) {
     for (const Located& share : shares) {
@@ -112,14 +112,15 @@ bool Participant::TryRead(Ballot& ballot, const Located& share, const Turn& turn
 }
 
 bool Participant::TryPause(Ballot& ballot, const Located& share, const Turn& turn) {
-  const Primary::Paused paused =
+  const ReadPauses::Paused paused =
       deps_.primaries[share.stripe].Pause({{ballot.part, &ballot.part->shares[share.index]},
                                            ballot.part->ticket,
                                            EntryId(ballot.id, share.index),
                                            turn.loop},
                                           turn);
-  if (paused == Primary::Paused::kRefused) Cast(ballot, share.index, {Vote::What::kConflict}, turn);
-  return paused != Primary::Paused::kNow || TryRead(ballot, share, turn);
+  if (paused == ReadPauses::Paused::kRefused)
+    Cast(ballot, share.index, {Vote::What::kConflict}, turn);
+  return paused != ReadPauses::Paused::kNow || TryRead(ballot, share, turn);
 }
 
 void Participant::OnPaused(Ballot& ballot, uint32_t index, Outcome outcome, const Turn& turn) {
@@ -151,8 +152,8 @@ bool Participant::TryPrepareShare(const Job& job, const Ballot& ballot, const Lo
     if (entry == nullptr) return false;
     held.Add(entry);
   }
-  return deps_.primaries[share.stripe].TryPrepareShare(job, keys, EntryId(ballot.id, share.index),
-                                                       held.entries(), share.vnode, turn);
+  return deps_.primaries[share.stripe].fast_path().TryPrepareShare(
+      job, keys, EntryId(ballot.id, share.index), held.entries(), share.vnode, turn);
 }
 
 void Participant::RunAsJob(const Job& job, Ballot& ballot, size_t index, const Turn& turn) {

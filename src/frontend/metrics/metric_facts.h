@@ -57,7 +57,7 @@ struct MetricFacts {
   DiskFacts disk;
   Redundancy redundancy;
   std::vector<PeerFacts> peers;  // The other members.
-  Primary::StageTimes stages;
+  StageTimes stages;
   SearchFacts search;
   CertificateExpiry certificates;
   uint64_t siblings_added = 0;

@@ -1,15 +1,9 @@
-// How a primary pauses the writes of keys for a transaction that only reads them
-// (docs/internals/transactions.md, "Reads of busy keys"). A pause promises nothing. It only makes
-// the reader's validation likely to succeed, so it may end at any time.
-//
-// Readers pass a paused write until the first of them has finished. The write then waits for those
-// up to the latest ticket that is there, and later readers wait for the write. So readers and
-// writes take turns in groups, and a reader waits only for earlier ones, at any primary.
+#include "primary/read_pauses.h"
+
 #include <algorithm>
 #include <utility>
 
 #include "base/check.h"
-#include "primary/primary.h"
 #include "request/part.h"
 
 namespace kindred {
@@ -23,9 +17,8 @@ constexpr uint64_t kAnyReader = UINT64_MAX;
 // Of one stripe, as each write searches them. Further readers take locks.
 constexpr size_t kPausedKeysMax = 512;
 
-uint64_t EndOfPause(const PrimaryDeps& deps, const Turn& turn) {
-  return turn.now_ms +
-         std::min(kReadPauseMs + deps.timeout_extension.MoreMs(turn.now_ms), kReadPauseMsMax);
+uint64_t EndOfPause(const TimeoutExtension& extension, const Turn& turn) {
+  return turn.now_ms + std::min(kReadPauseMs + extension.MoreMs(turn.now_ms), kReadPauseMsMax);
 }
 
 bool HasAnyOf(const Share& share, std::span<CachedRecord* const> entries) {
@@ -41,39 +34,39 @@ bool BatchMayWrite(const Operations& operations) {
 
 }  // namespace
 
-Primary::Paused Primary::Pause(ReadPause pause, const Turn& turn) {
-  SLOW_CHECK(stripe_.mutex().IsHeld());
+ReadPauses::Paused ReadPauses::Pause(ReadPause pause, const Turn& turn) {
+  SLOW_CHECK(deps_.stripe.mutex().IsHeld());
   size_t keys = pause.share->keys.size();
   for (const ReadPause& each : pauses_) keys += each.share->keys.size();
   const Paused paused = keys > kPausedKeysMax ? Paused::kRefused : StateOf(pause);
   if (paused == Paused::kRefused) return paused;
   if (paused == Paused::kNow) pause.request = 0;
-  pause.until_ms = EndOfPause(deps_, turn);
+  pause.until_ms = EndOfPause(deps_.timeout_extension, turn);
   pauses_.push_back(std::move(pause));
   return paused;
 }
 
-void Primary::Resume(uint64_t ticket, const Turn& turn) {
-  SLOW_CHECK(stripe_.mutex().IsHeld());
-  if (std::ranges::count(pauses_, ticket, &ReadPause::ticket) == 0) return;
+bool ReadPauses::Expire(uint64_t ticket) {
+  SLOW_CHECK(deps_.stripe.mutex().IsHeld());
+  if (std::ranges::count(pauses_, ticket, &ReadPause::ticket) == 0) return false;
   for (ReadPause& each : pauses_) {
     if (each.ticket == ticket) each.until_ms = 0;
   }
-  Drain(turn);
+  return true;
 }
 
 // A reader does not wait for a transaction, whose other shares may be queued behind paused writes.
-Primary::Paused Primary::StateOf(const ReadPause& pause) {
-  const Rules& rules = deps_.settings.rules;
+ReadPauses::Paused ReadPauses::StateOf(const ReadPause& pause) {
+  const Rules& rules = deps_.rules;
   bool waits = false, meets_transaction = false;
   for (const Share::Key& key : pause.share->keys) {
-    CachedRecord* const entry = stripe_.Borrow(key.key);
+    CachedRecord* const entry = deps_.stripe.Borrow(key.key);
     if (entry == nullptr || entry->pins == 0) continue;
-    for (const UndecidedGroup& group : stripe_.UndecidedOf(*entry))
+    for (const UndecidedGroup& group : deps_.stripe.UndecidedOf(*entry))
       meets_transaction = meets_transaction || !group->decision.empty();
     waits = waits || entry->is_claimed;
-    for (const Batch* batch : HoldersOf({{entry}})) {
-      const bool is_first = batch->state != State::kPaused ||
+    for (const OperationBatch* batch : deps_.locks.HoldersOf({{entry}})) {
+      const bool is_first = batch->state != BatchState::kPaused ||
                             batch->operations.front()->last_reader < pause.ticket ||
                             Sabotaged(rules.readers_in_order);
       waits = waits || (is_first && BatchMayWrite(batch->operations));
@@ -83,46 +76,48 @@ Primary::Paused Primary::StateOf(const ReadPause& pause) {
   return waits ? Paused::kLater : Paused::kNow;
 }
 
-bool Primary::IsPaused(std::span<CachedRecord* const> entries, uint64_t last_reader) const {
+bool ReadPauses::IsPaused(std::span<CachedRecord* const> entries, uint64_t last_reader) const {
   return std::ranges::any_of(pauses_, [&](const ReadPause& each) {
     return each.ticket <= last_reader && HasAnyOf(*each.share, entries);
   });
 }
 
-bool Primary::IsOver(uint64_t pause_until_ms, const Turn& turn) const {
-  return pause_until_ms <= (Sabotaged(deps_.settings.rules.pauses_end) ? 0 : turn.now_ms);
+bool ReadPauses::IsOver(uint64_t pause_until_ms, const Turn& turn) const {
+  return pause_until_ms <= (Sabotaged(deps_.rules.pauses_end) ? 0 : turn.now_ms);
 }
 
-bool Primary::AwaitsReaders(Batch& batch, const Turn& turn) {
+bool ReadPauses::AwaitsReaders(OperationBatch& batch, const Turn& turn) {
   Operation& first = *batch.operations.front();
   if (pauses_.empty() || !first.concludes.empty() || !first.job.commands->decision.empty() ||
       first.job.commands->ReadRecords() || !BatchMayWrite(batch.operations))
     return false;
   if (first.last_reader == 0 && IsPaused(batch.base.entries())) {
     first.last_reader = kAnyReader;
-    first.paused_until_ms = EndOfPause(deps_, turn);
+    first.paused_until_ms = EndOfPause(deps_.timeout_extension, turn);
   }
   if (IsOver(first.paused_until_ms, turn) || !IsPaused(batch.base.entries(), first.last_reader))
     return false;
-  batch.state = State::kPaused;
+  batch.state = BatchState::kPaused;
   paused_batches_.push_back(batch.number);
   return true;
 }
 
 // Without a lease, a reader has to queue behind the writes that it has paused.
-void Primary::MakeWayFor(const Operation& operation) {
+void ReadPauses::MakeWayFor(const Operation& operation) {
   const Commands& commands = *operation.job.commands;
   if (paused_batches_.empty() || !commands.decision.empty() || !commands.ReadRecords()) return;
-  for (Batch* batch : HoldersOf(operation.entries)) batch->operations.front()->paused_until_ms = 0;
+  for (OperationBatch* batch : deps_.locks.HoldersOf(operation.entries))
+    batch->operations.front()->paused_until_ms = 0;
 }
 
 // The writes return to the front of their queues, so that those behind them join their batch.
-void Primary::EndPauses(const Turn& turn) {
-  std::erase_if(paused_batches_, [this](uint64_t number) { return !batches_.contains(number); });
+void ReadPauses::EndExpired(const Turn& turn) {
+  std::erase_if(paused_batches_,
+                [this](uint64_t number) { return deps_.locks.Find(number) == nullptr; });
   for (const uint64_t number : paused_batches_) {
-    const Batch& batch = *batches_.at(number);
+    const OperationBatch& batch = deps_.locks.At(number);
     uint64_t& last_reader = batch.operations.front()->last_reader;
-    if (last_reader != kAnyReader || Sabotaged(deps_.settings.rules.writes_between_reads)) continue;
+    if (last_reader != kAnyReader || Sabotaged(deps_.rules.writes_between_reads)) continue;
     uint64_t latest = 0;
     bool has_one_ended = false;
     for (const ReadPause& each : pauses_) {
@@ -139,20 +134,20 @@ void Primary::EndPauses(const Turn& turn) {
     return true;
   });
   std::erase_if(paused_batches_, [&](uint64_t number) {
-    Batch& batch = *batches_.at(number);
+    OperationBatch& batch = deps_.locks.At(number);
     const Operation& first = *batch.operations.front();
     if (!IsOver(first.paused_until_ms, turn) && IsPaused(batch.base.entries(), first.last_reader))
       return false;
     std::for_each(batch.operations.rbegin(), batch.operations.rend(),
                   [this](const OperationPtr& each) {
-                    if (!each->answered) queues_.AddFirst(each);
+                    if (!each->answered) deps_.locks.EnqueueFirst(each);
                   });
-    End(batch);
+    deps_.tracker.End(batch);
     return true;
   });
 }
 
-void Primary::AnswerReaders(const Turn& turn) {
+void ReadPauses::AnswerReaders(const Turn& turn) {
   for (ReadPause& each : pauses_) {
     const Paused paused = each.request == 0 ? Paused::kLater : StateOf(each);
     if (paused == Paused::kLater) continue;
