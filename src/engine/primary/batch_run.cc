@@ -77,15 +77,16 @@ void BatchRun::RunOne(Operation& operation) {
     return batch_.missed_by.resize(missed_.size(), &operation);
   }
   if (counts || Sabotaged(deps_.node.settings.rules.widen_scripts)) return OnRan(operation);
-  // What it has done stays in the drafts, as the best guess for those behind it.
+  // Its changes stay in the drafts, as the best guess for the operations after it.
   if (NoteMissed(operation)) return;
-  // Behind one that has missed something its wants may rest on a wrong guess.
+  // After an earlier operation has missed a record, its missing inputs may rest on a wrong guess.
   if (missed_.empty()) SendBack(operation);
   drafts_.Undo();
 }
 
-// A marker overtakes nothing. That will not do where a read has met an undecided version; nor where
-// another node's run of the same script, with other discovered keys, has to lose to this one.
+// A marker supersedes no version. So the value is written again if a read has found an uncommitted
+// version, or if this run has to supersede another node's run of the same script, which may have
+// discovered other keys.
 void BatchRun::OnRan(Operation& operation) {
   has_retry_ = has_retry_ || (operation.job.attempt.is_retry &&
                               !Sabotaged(deps_.node.settings.rules.record_retries));
@@ -113,7 +114,7 @@ void BatchRun::OnLong(Operation& operation) {
   drafts_.Undo();
 }
 
-// False: it wants what this primary cannot give.
+// False: only its coordinator can supply the missing inputs.
 bool BatchRun::NoteMissed(Operation& operation) {
   const MissingInputs& missing_inputs = operation.script->missing_inputs;
   const size_t keys =

@@ -7,7 +7,7 @@
 
 namespace kindred {
 
-// What the writes that have led to a retry's keys say of it.
+// What the history of a retry's keys shows of its earlier attempts.
 struct BatchRun::Past {
   std::optional<Outcome> outcome;  // of an earlier attempt
   std::string reply;
@@ -31,8 +31,8 @@ void BatchRun::Return(Operation& operation, FailureReason why) {
   deps_.replier.Return(operation, {why}, operation.undone, turn_);
 }
 
-// Every run of it, at any node, leaves a dot on each key that it has declared. So this needs no
-// history, and what it lets through is nearly everything.
+// Every run of a request, at any node, leaves a dot on each declared key. So this check needs no
+// history, and nearly all requests pass it.
 bool BatchRun::IsFirstRun(const Operation& operation) {
   const Attempt& attempt = operation.job.attempt;
   if (operation.job.once.sent == 0 || Sabotaged(deps_.node.settings.rules.run_once)) return true;

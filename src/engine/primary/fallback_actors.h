@@ -1,6 +1,6 @@
-// The actors under which a stand-in names its edits (causal/collection_head.h). A dot covers all
-// earlier writes of its actor, and a stand-in forgets what it has delivered. So it uses a new
-// actor, unless it still has its last edit of the key.
+// The actors in the dots of a fallback node's edits (causal/collection_head.h). A dot covers all
+// earlier writes of its actor, and a fallback node forgets the hints that it has delivered. So it
+// uses a new actor, unless it still has its last edit of the key.
 //
 // Part of a Primary, under its lock.
 #ifndef KINDRED_PRIMARY_FALLBACK_ACTORS_H_
@@ -18,7 +18,7 @@ namespace kindred {
 
 class FallbackActors {
  public:
-  // `own` has just been named by this node, which keeps `kept` of the key.
+  // `own` is a new dot of this node, and `kept` the context of its hint for the key.
   Dot Rename(const Dot& own, const std::string& record_key, const Context& kept);
 
  private:

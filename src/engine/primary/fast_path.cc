@@ -41,7 +41,7 @@ std::optional<std::vector<Change>> ChangesOf(const Share& share, const BaseRecor
   return changes;
 }
 
-// For clients that track the keys, or wait for them. The coordinator tells keyspace events.
+// For clients that track the keys or block on them. The coordinator publishes keyspace events.
 void NoteChangedKeys(const Share& share, KeyEvents* events) {
   for (const Share::Key& each : share.keys) {
     if (each.change.what == Change::What::kNone || IsPageKey(each.key)) continue;
@@ -95,13 +95,13 @@ bool FastPath::MayWriteAtOnce(const Request& request, const Origin& origin, cons
           base.MayRun(0, origin.attempt.since, origin.attempt, deps_.node.clock.actor()));
 }
 
-// Nothing if it needs more than its key. A majority has to confirm that a key has expired of which
-// subscribers are told.
+// Returns nothing if the command needs pages, or would publish an `expired` event, which a majority
+// has to confirm first.
 std::optional<Change> FastPath::RunAtOnce(const Request& request, const Record& record,
                                           uint32_t vnode, PendingReply* command, const Turn& turn) {
   Call call = deps_.node.calls.Make(request.db, &command->lookups, turn);
   call.events = deps_.node.events.ListenTo(&command->events);
-  call.may_block = true;  // it comes by itself
+  call.may_block = true;  // it is not in a transaction or script
   RunChoices choices{command->request ^ deps_.node.clock.actor()};
   std::optional<NodePages> pages;
   if (request.row->run != nullptr) {
@@ -154,7 +154,7 @@ bool FastPath::TryWrite(const Request& request, const Origin& origin, CachedReco
                {{origin.attempt.request, Outcome::kDone, command.reply}}}
       .AppendTo(&message.history);
 
-  SLOW_CHECK(deps_.grants.IsFresh(base, vnode));  // rule 2
+  SLOW_CHECK(deps_.grants.IsFresh(base, vnode));  // invariant 2
   deps_.locks.Claim(&entry);
   PendingWrite& write = deps_.writes.Add(deps_, vnode, base.entries());
   write.command = std::move(command);
@@ -198,7 +198,7 @@ bool FastPath::TryPrepareShare(const Job& part, const Share& share, uint64_t req
     return false;
   if (KeyEvents* events = deps_.node.events.ListenTo(&vote.events)) NoteChangedKeys(share, events);
 
-  SLOW_CHECK(deps_.grants.IsFresh(base, vnode));  // rule 2
+  SLOW_CHECK(deps_.grants.IsFresh(base, vnode));  // invariant 2
   for (CachedRecord* entry : named.entries) deps_.locks.Claim(entry);
   PendingWrite& write = deps_.writes.Add(deps_, vnode, std::move(named.entries));
   write.command = std::move(vote);

@@ -16,8 +16,8 @@ bool IsHeldByFlush(const DatabaseHolds& holds, const Rules& rules,
   });
 }
 
-// Every share has later dots than its decision's name. So if a flush ends any share of a
-// transaction, this is true of each that comes after the flush.
+// A share's dots are later than the timestamp in its commit record's key. So if a flush removes any
+// share of a transaction, this is true of each share that arrives after the flush.
 bool IsFlushedSince(const std::string& decision, const BaseRecords& base, const Rules& rules) {
   if (decision.empty() || Sabotaged(rules.flush_shares)) return false;
   uint64_t flushed = 0;

@@ -1,6 +1,6 @@
-// Which items wait for which keys, and in which order they get them. An item takes its place in the
-// queues of all of its keys in one step, and has them when it is the first of all. So of any two
-// that share keys one is before the other in every queue, and none waits for another in a circle.
+// FIFO lock queues, one for each key. An item enters the queues of all its keys in one step, and
+// gets the keys when it is first in all of them. So any two items have the same order in every
+// queue that they share, which rules out deadlock.
 //
 // A primary queues operations for cached records, which stay pinned as long as somebody has or
 // wants them; a coordinator queues transactions (coordinator/group_queue.h). `kKeys` is the member
@@ -39,7 +39,7 @@ class KeyQueues {
   using ItemPtr = std::shared_ptr<Item>;
   using Key = std::ranges::range_value_t<std::invoke_result_t<decltype(kKeys), Item&>>;
 
-  // So many items may wait for one key. `keeps_order`: see Rules::batch_in_order.
+  // `waiting_max` is for each key. `keeps_order`: see Rules::batch_in_order.
   explicit KeyQueues(size_t waiting_max, Rule keeps_order = true)
       : waiting_max_(waiting_max), keeps_order_(keeps_order) {}
 
@@ -114,7 +114,7 @@ class KeyQueues {
     const auto found = queues_.find(key);
     return found == queues_.end() || IsClaimed(key) ? 0 : found->second->holder;
   }
-  // For who has other keys already.
+  // Adds a free key to those of a holder.
   void Take(Key key, uint64_t holder) {
     CHECK(IsFree(key));
     Of(key).holder = holder;
@@ -162,7 +162,7 @@ class KeyQueues {
     }
   }
 
-  // Those that still wait and whose time is over, in the order in which they came.
+  // Removes the waiting items whose deadline has passed, and returns them in order of arrival.
   std::vector<ItemPtr> TakeLate(uint64_t now_ms) {
     std::vector<ItemPtr> late;
     for (const auto& [due, item] : by_deadline_) {
@@ -174,7 +174,7 @@ class KeyQueues {
     return late;
   }
 
-  // Those that wait for this key and of which `leaves` holds, in their order.
+  // Removes this key's waiting items for which `leaves` is true, and returns them in order.
   template <typename Leaves>
   std::vector<ItemPtr> TakeWaiting(Key key, const Leaves& leaves) {
     std::vector<ItemPtr> taken;
@@ -269,7 +269,7 @@ class KeyQueues {
   uint64_t last_number_ = 0;
   uint64_t last_holder_ = 0;
   absl::flat_hash_map<Key, std::unique_ptr<Queue>> queues_;
-  std::vector<Queue*> to_look_;  // whose first may be able to begin, or that have nobody any more
+  std::vector<Queue*> to_look_;  // queues that have changed since Next last checked them
   absl::btree_map<Due, ItemPtr> by_deadline_;  // all that wait
 };
 

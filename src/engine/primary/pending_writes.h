@@ -1,5 +1,5 @@
-// The guarded writes that a primary has on their way, in slots that are used again. A frame names
-// the slot of each of its writes, so an ack finds them without a search.
+// A primary's guarded writes in flight, in reusable slots. A frame records the slot of each of its
+// writes, so an ack finds them without a search.
 //
 // Part of a Primary, under its lock.
 #ifndef KINDRED_PRIMARY_PENDING_WRITES_H_
@@ -24,7 +24,7 @@ struct PendingWrite : GuardedWrite {
 
   uint32_t slot = 0;
   uint64_t doubt_ms = 0;            // when a prepared share stops waiting for its verdict, and asks
-  OperationBatch* batch = nullptr;  // null: one command or share, which has the next two
+  OperationBatch* batch = nullptr;  // null: a write of the fast path, which uses the next two
   uint64_t sent_us = 0;             // by Turn::steady_us; 0: its replication has been timed
   PendingReply command;
 };
@@ -52,7 +52,7 @@ class PendingWrites {
     if (empty() && slots() > kIdleSlotsMax) *this = PendingWrites();
   }
 
-  // Asks for the memory of the next slots that Add takes.
+  // Prefetches the slots that Add takes next.
   void FetchFree() const {
     for (size_t i = free_.size() - std::min<size_t>(free_.size(), 2); i < free_.size(); ++i)
       Prefetch(&slots_[free_[i]], sizeof(PendingWrite));

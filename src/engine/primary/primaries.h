@@ -33,12 +33,12 @@ class Primaries {
   // Answers to the writes of a frame. REQUIRES: no stripe's lock is held.
   void OnAck(Peer from, const AckFrame& ack, const Turn& turn);
   void OnNack(Peer from, const Nack& nack, const Turn& turn);
-  // The own log has the part of the share with this id. Likewise.
+  // The part of the share with this id is synced locally. Likewise.
   void OnSynced(uint64_t id, const Turn& turn);
   // Concludes a transaction's shares, up to about so many keys. False: some are left. Likewise.
   bool OnVerdict(const Verdict& verdict, size_t keys_max, const Turn& turn);
 
-  // Calls act(stripe, primary) for the stripes whose time this loop keeps, each under its lock.
+  // Calls act(stripe, primary) for the stripes that this loop ticks, each under its lock.
   template <typename Act>
   void ForLoop(uint32_t loop, const Act& act) {
     Stripes& stripes = deps_.stripes;

@@ -12,7 +12,7 @@
 namespace kindred {
 namespace {
 
-// So soon the keys are free that were held for a coordinator that has died.
+// How often a transaction's locks are checked, in case its coordinator has died.
 constexpr uint64_t kHeldTickMs = 20;
 
 bool ChangesLargeCollection(const Operation& operation) {
@@ -21,8 +21,7 @@ bool ChangesLargeCollection(const Operation& operation) {
   return newest != nullptr && CollectionHead::Of(*newest).pages > 0;
 }
 
-// Replicas that have to take what an operation writes. What reads before it writes needs a
-// majority, whatever was asked for.
+// How many replicas have to accept the write. A read-modify-write needs a majority at any W.
 uint32_t NeedOf(const Operation& operation, const ReplicaSet& replicas) {
   const uint32_t need = std::min(operation.need, replicas.n());
   const bool as_asked = operation.job.consistency.context.has_value() ||
@@ -93,7 +92,7 @@ void Primary::Run(const Job& job, uint64_t id, CachedRecords entries, const Turn
   ChooseQuorum(*operation, deps_.settings.rules, *turn.view);
   if (operation->is_local) {
     tracker_.OnLocalWrite(operation->deadline_ms);
-    ticks_all_ = true;  // for what may hold it up
+    ticks_all_ = true;  // to find the writes that block it
   }
   pauses_.MakeWayFor(*operation);
   if (!commands.decision.empty()) {
@@ -132,7 +131,8 @@ Record Primary::NextAlone(DotClock& clock, const Record& record, Change change, 
   const Dot dot = {clock.actor(), clock.Name(turn.now_ms)};
   change.Complete(Newest(record));
   Version version = VersionOf(dot, std::move(change), /*guarded=*/false);
-  // It names a time of this actor that is too far ahead to be heard. Nobody else has a copy.
+  // The record has a timestamp of this actor that is too far ahead for the clock to adopt. Its
+  // context can be dropped, as there is no other copy.
   if (record.context.Covers(dot)) return Put({}, {}, std::move(version));
   return Put(record, record.context, std::move(version));
 }
@@ -140,7 +140,7 @@ Record Primary::NextAlone(DotClock& clock, const Record& record, Change change, 
 void Primary::Drain(const Turn& turn) {
   SLOW_CHECK(stripe_.mutex().IsHeld());
   if (!pauses_.empty()) pauses_.EndExpired(turn);
-  // The next tick finds what waits. Who has left does nothing of it any more.
+  // While writes are paused, operations wait for a later tick. A replaced node returns them.
   if (turn.view->paused() && !deps_.cluster.is_replaced()) return;
   while (Batch* const next = locks_.LockNext()) Begin(*next, turn);
   pauses_.AnswerReaders(turn);
@@ -161,7 +161,7 @@ void Primary::Begin(Batch& batch, const Turn& turn) {
   if (!pauses_.AwaitsReaders(batch, turn)) Start(batch, turn);
 }
 
-// There may be more or fewer of them than when the operations came.
+// The number of replicas may have changed since the operations arrived.
 void Primary::TakeReplicas(Batch& batch, const Turn& turn) {
   batch.replicas = turn.view->ReplicasOf(batch.vnode);
   for (const OperationPtr& operation : batch.operations) {
@@ -182,8 +182,8 @@ void Primary::Start(Batch& batch, const Turn& turn) {
   NeedGrant(batch, turn);
 }
 
-// This node holds the vnode no longer: who does is asked instead. A peer hears that when a crash
-// cannot bring back what was tried here.
+// Returns the operations to their coordinators, which send them to the current primary. The reply
+// waits until a crash can no longer restore a write that was undone here.
 void Primary::PassOn(Batch& batch, const Turn& turn) {
   const Failure why{.epoch = batch.replicas.epoch()};
   for (const OperationPtr& operation : batch.operations) {
@@ -193,7 +193,7 @@ void Primary::PassOn(Batch& batch, const Turn& turn) {
   tracker_.End(batch);
 }
 
-// What they wait for may take long at a node that has left: a part that is kept gets no verdict.
+// A node that has left gets no verdicts, so operations behind a prepared share would stay blocked.
 void Primary::PassOnWaiting(const Turn& turn) {
   const Failure why{.epoch = turn.view->dealt_epoch()};
   for (const OperationPtr& operation : locks_.TakeLate(UINT64_MAX)) {
@@ -301,8 +301,8 @@ void Primary::Tick(Batch& batch, const Turn& turn) {
     replier_.AnswerNoQuorum(*operation, writes ? Outcome::kUnknown : Outcome::kRefused, batch.got(),
                             turn);
   }
-  // A share that is given up stays kept, and is concluded as after a change of primary.
-  // Without a majority it makes way for unguarded writes.
+  // An abandoned share stays prepared, and is recovered as after a change of primary. It is
+  // abandoned if it has no majority, so that unguarded writes can have its keys.
   if (is_prepared && !gives_up && batch.replicas.IsMajority(turn.view->ReachableOf(batch.replicas)))
     return;
   // The members do not answer a node that has left, and send it no verdicts.
@@ -325,7 +325,7 @@ void Primary::Tick(Batch& batch, const Turn& turn) {
     TickQuestion(batch, over_ms, turn);
 }
 
-// What only waits, or is kept until its decision is known, may take longer than anybody pauses.
+// Blocked batches and prepared shares do not count, as they may outlast any pause of writes.
 bool Primary::IsAtRest() {
   SLOW_CHECK(stripe_.mutex().IsHeld());
   bool is_at_rest = true;

@@ -1,53 +1,39 @@
-// Runs the writes of one stripe's keys when this node is their primary: guarded writes under
-// grants, the unguarded ones that a client asked for, and the confirmation of reads. See
-// docs/internals/writes.md, "The way of a SET".
+// Runs the writes of one stripe's keys while this node is their primary, and confirms keys for
+// reads. docs/internals/protocol.md defines the terms, and docs/internals/writes.md follows a SET.
 //
-// A write that needs a majority and has no client's context is *guarded*. Six rules make plain
-// commands linearizable per key as long as a majority of its replicas can be reached, though no
-// node is the leader. Where two take themselves for the primary, one wins; the other reads what it
-// has missed and runs its command again.
+// A write that needs a majority and has no client's context is *guarded*. If two nodes act as the
+// primary, one wins; the other reads what it has missed and runs its command again. That rests on
+// the protocol's first six invariants, whose assertions are marked with these numbers:
 //
-//   1. Grant. Guarded dots are named only below a time that a majority of the vnode's replicas has
-//      granted, and a grant begins where another's ends: whoever takes over names later dots than
-//      all before (replica/grants.h, held_grants.h).
-//   2. Base. The first write to a key under an unbroken grant reads a majority of those who gave
-//      it. From then on this node's own record is fresh (base_records.h). Equal roots show that
-//      for all keys of a vnode at once (held_grants.h).
-//   3. Guard. A replica takes a version only if it has granted the writer its dot, and knows
-//      nothing beyond the context that it was computed from (MayTake in replica/replica.h).
-//   4. Own copy last. It is logged at once, but shows and counts only when it makes a majority with
-//      the others' acks (guarded_write.h). Before the vnode is granted to another it is taken back
-//      for good, as a crash would show it, and the new primary has not heard of it (Withdraw).
-//      "Nothing was done" is said only when that is durable.
-//   5. Links. They deliver in order and at most once, and all about a stripe's writes takes the
-//      same ones (Stripes::LaneOf, state/streams.h, network/accepted_link.h).
-//   6. Decided. Only what a majority has durably is copied by others. A read that meets anything
-//      else has the primary confirm the key (state/dot_clock.h, key_reader.h).
+//   1. Grant. A write's timestamp is within a majority's grant, and a grant begins where the last
+//      holder's ends (replica/grants.h, proposer/held_grants.h).
+//   2. Base. The first write of a key under a grant reads a majority of the grantors. This node's
+//      copy is then *fresh* until the grant is interrupted (proposer/base_records.h).
+//   3. Guard. A replica accepts a write only if its grant allows the dot, and the base covers all
+//      that it has (MayTake in replica/replica.h).
+//   4. Own copy last. It is logged at once, but is visible and counts only when it completes a
+//      majority (proposer/guarded_write.h). It is undone before the vnode is granted to another
+//      node (Withdraw). A client is told that nothing was done only when the undo is synced.
+//   5. Links. All messages about a stripe's writes use the same connections, which deliver in order
+//      and at most once (Stripes::LaneOf, state/streams.h, network/accepted_link.h).
+//   6. Committed. Only committed versions are copied. A read that finds any other has the primary
+//      confirm the key (state/dot_clock.h, routing/key_reader.h).
 //
-// The assertions of these rules are marked with their numbers.
+// Other writes are *unguarded*, and replicas merge them (unguarded_write.h). A read-modify-write
+// without a client's context is guarded at any W, because a merge could lose its update.
 //
-// An unguarded write is put beside what its context has not seen, and travels as the whole record,
-// to be merged. After a guarded write of unknown outcome the key is first written anew, as the next
-// name of this actor would cover that write, which others may have, with what it had replaced
-// there. Whatever W says, a command that reads what it changes is guarded, unless it comes with a
-// context: an INCR on one replica could not be told from a lost one.
-// A command of a frame is written at once if its key is free and fresh (TryWrite). All else waits
-// for some cause as an *operation*, and its write enters a later frame.
+// A command whose key is free and fresh is proposed at once (FastPath). Any other waits for its
+// keys as an *operation*. Operations that wait only for the same keys form a *batch*, which runs
+// back to back and is replicated as one write. So a hot key costs one round trip for all of them.
 //
-// A *batch* is what runs at a time on some keys of a vnode: an operation, and with it those that
-// wait for nothing but its keys. That *batch* runs back to back (batch_run.h) and travels as one
-// write, so a hot key costs one round for all that have gathered, be they commands, transactions or
-// scripts. Its way:
+//   lock -> grant? -> base? -> compute -> propose                         -> reply
+//     ^                           |   \-> check (a majority has the same) -> reply
+//     \-- load missing records <--/
 //
-//   keys (key_locks.h) -> grant? -> base? -> compute -> write                        -> answer
-//     ^                                          |    \-> check (a quorum has the same) -> answer
-//     \--------- records that were missed <-----/
-//
-// The primary only leads batches along it. Each step is an object's, which has its state:
-// KeyQueues, HeldGrants, BaseRecords, BatchRun, GuardedWrite or UnguardedWrite, Replier.
-//
-// Who meets a write of several keys whose outcome is unknown waits until it is concluded
-// (AwaitsConclusion).
+// Primary is the state machine that moves batches along this path. The steps are done by KeyLocks,
+// HeldGrants, BaseRecords, BatchRun, GuardedWrite or UnguardedWrite, and Replier. ShareParticipant
+// adds two-phase commit. A batch that finds an undecided group waits until that has been recovered
+// (*concluded*).
 //
 // Guarded by its stripe's lock, which the caller holds in every method.
 #ifndef KINDRED_PRIMARY_PRIMARY_H_
@@ -101,28 +87,28 @@ class Primary final : private HeldGrants::Owner {
   // Takes this loop's job `id`, with its keys' entries. Its outcome comes as a Handover, maybe at
   // once.
   void Run(const Job& job, uint64_t id, CachedRecords entries, const Turn& turn);
-  // Takes the conclusion of undecided groups, which comes before all that waits for these keys.
+  // Starts the recovery of undecided groups, ahead of all operations that wait for their keys.
   void Conclude(const OperationPtr& operation, const Turn& turn);
-  // Whether another conclusion of these groups would add nothing to one that is under way.
+  // Whether the recovery of these groups is already under way.
   bool IsConcluding(const std::vector<UndecidedGroup>& groups) const;
 
-  // The short way where this node is the key's only replica and nothing is in flight on it: runs
-  // the command and writes its reply at once. False: it has to go the long way.
+  // Runs the command and writes its reply at once, if this node is the key's only replica and no
+  // write of the key is in flight. False: it has to go through Run.
   bool TryAlone(CachedRecord& entry, const CommandRow& row, Args args, const Call& call,
                 const Turn& turn, ReplyWriter& reply, uint64_t* after);
-  // What a change makes of a key of which this node is the only replica.
+  // The record after the change, for a key of which this node is the only replica.
   static Record NextAlone(DotClock& clock, const Record& record, Change change, const Turn& turn);
 
-  // Answers to its rounds, which their numbers name.
+  // Replies of replicas. Each carries the number of its round.
   void OnPrepared(Peer from, const Prepared& prepared, const Turn& turn);
   void OnTell(Peer from, Tell tell, const Turn& turn);
   void OnGroupTell(GroupTell tell, const Turn& turn);
   void OnUnguardedAnswer(Peer from, uint64_t round, bool is_taken, const Turn& turn);
-  // Answers to a write of a frame. `standing`: null unless the replica has just taken it.
+  // Replies to a write of a frame. `standing`: null unless the replica has just accepted it.
   void OnAck(Peer from, const SentFrame& frame, size_t index, bool heard, const Standing* standing,
              const Turn& turn);
   void OnNack(Peer from, const Changes::Place& place, const Nack& nack, const Turn& turn);
-  // What the tally of a share's part has counted. True: the share has voted.
+  // Passes on the acks that were counted for the share's whole part. True: the share has voted.
   bool OnPartTally(const SentFrame& frame, size_t index, const Turn& turn);
 
   // See ShareParticipant. If it has_queues(), Drain has to follow OnVerdict, once the stripe's
@@ -136,22 +122,21 @@ class Primary final : private HeldGrants::Owner {
 
   // The records that a batch has missed (Outbox::Missed), in that order.
   void OnFound(uint64_t batch, const CachedRecords& entries, const Turn& turn);
-  // The own log has got to where a round asked to hear of it.
+  // The local log is synced as far as this round needs.
   void OnSynced(uint64_t round, const Turn& turn);
 
-  // Some peer can be reached again: what was asked into its absence is asked anew with the next
-  // tick.
+  // A peer is reachable again. The next tick repeats the requests that may have been lost.
   void OnLinkUp();
 
   // Deadlines, lost rounds, and renewal of the grants that are in use.
   void OnTick(const Turn& turn);
 
-  // Another asks for the vnode: no write is begun under our grant any more. True when none is in
-  // flight either.
+  // Another node requests the vnode's grant, so this one starts no more writes under its own. True
+  // when none is in flight either.
   bool Yield(uint32_t vnode, const Turn& turn);
-  // As a replica, this node is about to grant it: takes back the own copies of what is in flight.
-  // Whoever is granted the vnode is told nothing of that, and with the copies of others it could
-  // make a majority of which the new primary, who had asked one, does not know.
+  // As a replica, this node is about to grant the vnode to another: undoes its own copies of the
+  // writes in flight. The new primary's base read does not see them, so they must never complete a
+  // majority.
   void Withdraw(uint32_t vnode);
   void WantGrantForReads(uint32_t vnode, const Turn& turn) { grants_.WantForReads(vnode, turn); }
   // As a replica, this node has granted the vnode to `actor`.
@@ -162,17 +147,17 @@ class Primary final : private HeldGrants::Owner {
   bool idle() const { return !has_queues() && writes_.empty(); }
   // Nothing is being written.
   bool IsAtRest();
-  // Record keys of all that has begun and is not over.
+  // The record keys that are locked.
   std::vector<std::string> KeysInFlight();
-  // Others may have writes of this life that do not show here: its actor must not go on after a
-  // restart, as its next write would cover them.
+  // Replicas may have writes of this incarnation that this node lacks. It then needs a new
+  // incarnation after a restart, or its next dot would cover them.
   bool has_unknown() const { return !unknown_.empty(); }
 
  private:
   using Batch = OperationBatch;
   using State = BatchState;
 
-  // --- a batch's way (primary.cc)
+  // --- starting batches, and ticks (primary.cc)
   void Begin(Batch& batch, const Turn& turn);
   void Start(Batch& batch, const Turn& turn);
   static void TakeReplicas(Batch& batch, const Turn& turn);
@@ -210,7 +195,7 @@ class Primary final : private HeldGrants::Owner {
   void JoinStep(std::string_view key, uint64_t time, Peer from, const Standing& standing,
                 const Turn& turn);
 
-  // --- what it may compute from (primary_base.cc)
+  // --- base reads and recovery (primary_base.cc)
   void NeedBase(Batch& batch, const Turn& turn);
   void AskOthers(Batch& batch, State state, const Turn& turn);
   void AskSilent(const Batch& batch, const Turn& turn);

@@ -1,5 +1,5 @@
-// When a primary asks others for its base (proposer/base_records.h), and what it does about the
-// undecided groups that it meets there.
+// How a primary reads its base from a majority (proposer/base_records.h), and recovers the
+// undecided groups that it finds.
 #include <algorithm>
 #include <utility>
 
@@ -10,7 +10,7 @@
 namespace kindred {
 namespace {
 
-// A question about many keys gets more time: a replica may have to read them from its disk.
+// A read of many keys gets more time: a replica may have to load them from its disk.
 constexpr uint64_t kAskedKeysPerMs = 20;
 
 }  // namespace
@@ -64,7 +64,7 @@ void Primary::AskSilent(const Batch& batch, const Turn& turn) {
   }
 }
 
-// Only if the question is still the same: an answer must never be credited to a newer one.
+// Only if the request is unchanged: a reply must never count for a newer request.
 bool Primary::MayKeepRound(const Batch& batch, const Turn& turn) const {
   if (batch.round == 0 || Sabotaged(deps_.settings.rules.keep_base_tally) ||
       !batch.base.IsAsking(batch.replicas.Majority()))
@@ -79,7 +79,7 @@ bool Primary::MayKeepRound(const Batch& batch, const Turn& turn) const {
          grants_.SinceOf(batch.vnode) == batch.asked_since;
 }
 
-// With patience: an answer may hold large records, which each question brings once more.
+// Repeats the read with backoff, because each reply may carry large records.
 void Primary::TickQuestion(Batch& batch, uint64_t over_ms, const Turn& turn) {
   const uint64_t ask_at_ms = batch.round_ms + AskAgainMs(batch.asked_again, *turn.view) +
                              batch.base.size() * (batch.asked_again + 1) / kAskedKeysPerMs;
@@ -92,7 +92,8 @@ void Primary::TickQuestion(Batch& batch, uint64_t over_ms, const Turn& turn) {
   }
   tracker_.EndRound(batch);
   if (batch.operations.front()->is_local) return StartLocal(batch, turn);
-  if (!grants_.Has(batch.vnode, turn)) return NeedGrant(batch, turn);  // without it no word counts
+  if (!grants_.Has(batch.vnode, turn))
+    return NeedGrant(batch, turn);  // replies count only under a grant
   batch.state == State::kBase ? NeedBase(batch, turn) : AskOthers(batch, State::kCheck, turn);
 }
 
@@ -117,12 +118,11 @@ void Primary::OnTell(Peer from, Tell tell, const Turn& turn) {
   Drain(turn);
 }
 
-// Whether one of the keys is written by a group of which nobody knows whether it is decided: one
-// that is kept here, or that others told of in the last round. Then nothing is done before all keys
-// of that group have been written as one, with the group or without it. A primary meets each group
-// that may be decided, since it asks a majority before it touches a key. What was told is not
-// remembered here, so whatever comes to a key before the conclusion has to ask again. If this is a
-// conclusion, a larger one takes its place.
+// Whether one of the keys has an undecided group, here or in the last round's replies. The batch
+// then waits until the group has been committed or dropped whole (invariant 10). The base read
+// finds every group that may be committed, because majorities intersect. Reported groups are not
+// stored here, so the keys stop being fresh. If this batch is itself a recovery, one that includes
+// the new groups replaces it.
 bool Primary::AwaitsConclusion(Batch& batch, const Turn& turn) {
   if (Sabotaged(deps_.settings.rules.conclude_groups)) return false;
   std::vector<UndecidedGroup> groups = batch.operations.front()->concludes;
@@ -176,8 +176,8 @@ void Primary::OnGroupTell(GroupTell tell, const Turn& turn) {
   Drain(turn);
 }
 
-// Each batch that has met a group has asked for its conclusion. One will do: the time of the others
-// is over. Whoever still meets the group asks again.
+// Each batch that found the group has requested its recovery. One is enough, so the others expire.
+// A batch that still finds the group requests it again.
 void Primary::OnConcluded(const Batch& batch) {
   CHECK(batch.write->decided());
   const auto is_concluded = [&](const UndecidedGroup& group) {
@@ -191,7 +191,7 @@ void Primary::OnConcluded(const Batch& batch) {
   }
 }
 
-// A batch that waits has keys that only Conclude takes from it.
+// False while a batch awaits a recovery, because only Conclude releases that batch's keys.
 bool Primary::IsConcluding(const std::vector<UndecidedGroup>& groups) const {
   SLOW_CHECK(stripe_.mutex().IsHeld());
   const auto has_them = [&](const std::weak_ptr<const Operation>& each) {
@@ -201,8 +201,8 @@ bool Primary::IsConcluding(const std::vector<UndecidedGroup>& groups) const {
   return tracker_.awaiting_conclusion().empty() && std::ranges::any_of(conclusions_, has_them);
 }
 
-// What waits for a conclusion goes back to the front of its queues, and the conclusion before it.
-// So does what has yet to meet a large group: each such batch would queue another conclusion.
+// Batches that await a recovery return to the front of their queues, and the recovery goes before
+// them. So do batches that are about to find a large group, or each would queue another recovery.
 void Primary::Conclude(const OperationPtr& operation, const Turn& turn) {
   SLOW_CHECK(stripe_.mutex().IsHeld());
   CHECK(!operation->concludes.empty());

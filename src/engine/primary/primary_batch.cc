@@ -39,7 +39,7 @@ bool TellsExpiry(const Operations& operations) {
 
 }  // namespace
 
-// New operations do not join a batch that has returned: they might make it void again and again.
+// New operations do not join a requeued batch: they could force it to run again without end.
 void Primary::Gather(Batch& batch, const Turn& turn) {
   CHECK(batch.operations.size() == 1);
   const OperationPtr first = batch.operations.front();
@@ -75,7 +75,7 @@ void Primary::Gather(Batch& batch, const Turn& turn) {
 }
 
 void Primary::Compute(Batch& batch, bool validated, const Turn& turn) {
-  // Rule 2: the base is a majority's, as asked just now or under the same unbroken grant.
+  // Invariant 2: the base was read from a majority, just now or under this uninterrupted grant.
   CHECK(batch.has_asked || grants_.IsFresh(batch.base, batch.vnode) ||
         Excused(deps_.settings.rules.quorum_base));
   CHECK(batch.has_asked || !validated);
@@ -113,14 +113,14 @@ void Primary::Compute(Batch& batch, bool validated, const Turn& turn) {
     batch.state = State::kAwaitsRecords;
     return turn.out->missed.push_back({batch.vnode, batch.number, std::move(run.missed())});
   }
-  // No majority has been asked about what was discovered.
+  // The keys that the run has discovered were not read from a majority.
   if (batch.base.size() > known_keys && batch.replicas.size() > 1)
     validated = batch.has_asked = false;
   batch.may_mark = run.may_mark();
   if (!run.drafts().AnyChanged()) return EndUnchanged(batch, validated, run.has_retry(), turn);
 
-  // `expired` is told even if the write's outcome stays unknown. So a majority has to confirm
-  // that no other primary has given the key more time.
+  // The `expired` event is published even if the write's outcome stays unknown. So a majority has
+  // to confirm that no other primary has extended the key's TTL.
   const bool is_heard = (deps_.channels.wanted_events() & EventBit('x')) != 0;
   if (is_heard && TellsExpiry(batch.operations)) {
     if (MayHaveRival(batch, turn)) return RewriteFirst(batch, turn);
@@ -144,8 +144,7 @@ bool Primary::MayHaveRival(const Batch& batch, const Turn& turn) const {
   return false;
 }
 
-// Writes the keys as they are, which overtakes every undecided write. Then the operations run
-// again.
+// Confirms the keys, which supersedes every uncommitted write. Then the operations run again.
 void Primary::RewriteFirst(Batch& batch, const Turn& turn) {
   for (const OperationPtr& operation : batch.operations) {
     operation->is_recorded = false;
@@ -179,13 +178,13 @@ bool Primary::RefuseDisplaced(Batch& batch, const Turn& turn) {
 
 void Primary::EndUnchanged(Batch& batch, bool validated, bool has_retry, const Turn& turn) {
   if (AwaitsFlush(batch, turn)) return;  // other nodes may have flushed what it has read
-  // A part that only reads is kept like any other, so that its keys stay until all is decided.
+  // A read-only share is prepared like any other, so that its keys stay locked until the verdict.
   const Operation& first = *batch.operations.front();
   const bool is_nil = first.reply.starts_with("*-1") || first.reply.starts_with('_');
   const bool holds = first.job.commands->HoldsKeys();
   if (!first.job.commands->decision.empty() && !is_nil && !holds) return Write(batch, {}, turn);
   if (has_retry || batch.base.AnyDiffers()) return Write(batch, {}, turn);
-  // What the commands saw has to be what a quorum has. Who queues has that checked later.
+  // A majority has to confirm what was read. A transaction that queues for locks validates later.
   if (!validated && !first.job.commands->Queues()) return AskOthers(batch, State::kCheck, turn);
 
   uint64_t after = 0;
@@ -218,9 +217,8 @@ void Primary::OnFound(uint64_t number, const CachedRecords& entries, const Turn&
   Drain(turn);
 }
 
-// Its operations keep their order among each other, and are before all others in every queue. So
-// none waits for another in a circle, and no later command of a connection overtakes an earlier
-// one.
+// The operations keep their order, and go to the front of every queue. So there is no deadlock, and
+// no command overtakes an earlier one of its connection.
 void Primary::Requeue(Batch& batch) {
   for (auto each = batch.operations.rbegin(); each != batch.operations.rend(); ++each) {
     if ((*each)->answered) continue;

@@ -19,7 +19,8 @@ void Primary::StartUnguarded(Batch& batch, const Turn& turn) {
   const bool unknown = unknown_.contains(batch.key());
   if (!unknown && !UnguardedWrite::LeavesUndecided(deps_, own, seen))
     return WriteUnguarded(batch, true, turn);
-  // What would come along, or be covered unseen, is not decided yet.
+  // The write would copy an uncommitted version, or its dot would cover one that only other
+  // replicas have. So the key is confirmed first.
   batch.confirming = batch.replicas.IsMajority(reachable);
   if (batch.confirming) return NeedGrant(batch, turn);
   operation.need == 1 ? WriteUnguarded(batch, false, turn)

@@ -1,4 +1,4 @@
-// How a primary writes what its commands have made, and what follows from the answers.
+// How a primary proposes a batch's changes, and handles the replies.
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -12,7 +12,7 @@
 namespace kindred {
 namespace {
 
-constexpr uint32_t kTriesMax = 8;  // in a row, of what nobody takes; then it waits for a tick
+constexpr uint32_t kTriesMax = 8;  // rejections in a row, after which a batch waits for a tick
 
 // A batch that runs again keeps its last write until it has the next.
 bool IsCurrent(const PendingWrite& write) {
@@ -23,8 +23,8 @@ bool IsCurrent(const PendingWrite& write) {
 
 void Primary::Write(Batch& batch, std::vector<Change> changes, const Turn& turn) {
   CHECK(changes.empty() || changes.size() == batch.base.size());
-  // Replicas that have come to the next epoch would ignore it, and its outcome would be unknown.
-  // Whoever has replaced the view and then found this primary at rest is seen here, under the lock.
+  // Replicas in the next epoch would ignore the write, and its outcome would be unknown. The
+  // stripe's lock ensures that a view that was installed before a call of IsAtRest is seen here.
   if (turn.view->paused() || turn.view->version() != deps_.cluster.view_version()) {
     tracker_.EndRound(batch);
     return AwaitReplicas(batch, turn);
@@ -34,8 +34,8 @@ void Primary::Write(Batch& batch, std::vector<Change> changes, const Turn& turn)
   const uint64_t until =
       alone || Sabotaged(deps_.settings.rules.grants) ? UINT64_MAX : grants_.UntilOf(batch.vnode);
   NamedChanges named;
-  // A marker's dot would cover an earlier write of this actor, and replace nothing of what that has
-  // replaced where it was taken.
+  // After a write of unknown outcome the value has to be sent again. A marker's dot would cover
+  // that write, without restoring the value that it has replaced at some replicas.
   const auto may_mark = [&](size_t key) {
     const bool is_unknown = unknown_.contains(batch.base.entries()[key]->key());
     return batch.may_mark && (!is_unknown || Sabotaged(deps_.settings.rules.mark_known_only));
@@ -79,7 +79,7 @@ void Primary::Evaluate(Batch& batch, const Turn& turn) {
   CHECK(batch.state == State::kWrite);
   switch (batch.write->Evaluate(turn)) {
     case GuardedWrite::Outcome::kOpen:
-      // Enough have taken it: it waits for a lease to end, or for the disk.
+      // Enough replicas have accepted it. It waits for a lease to end, or for the local sync.
       if (batch.write->tally().OwnWouldDo()) tracker_.ScheduleTick(batch, turn.now_ms);
       return;
     case GuardedWrite::Outcome::kPrepared:
@@ -89,7 +89,7 @@ void Primary::Evaluate(Batch& batch, const Turn& turn) {
     case GuardedWrite::Outcome::kRejected:
       return RunAgain(batch, turn);
     case GuardedWrite::Outcome::kUnknown:
-      // What only confirms has written nothing of the operations'.
+      // A confirmation contains none of the operations' changes, so they have certainly failed.
       for (const OperationPtr& operation : batch.operations) {
         if (batch.confirming && !operation->answered)
           replier_.AnswerNoQuorum(*operation, Outcome::kRefused, batch.got(), turn);
@@ -106,7 +106,7 @@ void Primary::Evaluate(Batch& batch, const Turn& turn) {
                                                 : WriteUnguarded(batch, true, turn);
   if (!batch.operations.front()->concludes.empty()) OnConcluded(batch);
   AnswerWritten(batch, turn);
-  // More replicas may have been asked for than there are to be had.
+  // An operation's W may be more than a majority.
   if (!batch.answered() && !batch.write->tally().AllAnswered())
     return tracker_.ScheduleTick(batch, turn.now_ms);
   tracker_.EndWithoutQuorum(batch, Outcome::kUnknown, turn);
@@ -130,7 +130,7 @@ void Primary::GiveUpWrite(Batch& batch, bool taken) {
   for (const OperationPtr& operation : batch.operations) operation->undone = undone;
 }
 
-// Nobody has taken it.
+// No replica has the write, so its commands can run again on a new base.
 void Primary::RunAgain(Batch& batch, const Turn& turn) {
   GiveUpWrite(batch, false);
   tracker_.EndRound(batch);
@@ -173,8 +173,8 @@ void Primary::OnAck(Peer from, const SentFrame& frame, size_t index, bool heard,
   Drain(turn);
 }
 
-// A replica has taken a write, so what it has of the key is what is shown here, if no other write
-// has come since.
+// Validates the key for lease reads. A replica that has accepted a write has the same record as
+// this node, unless another write has followed.
 void Primary::JoinStep(std::string_view key, uint64_t time, Peer from, const Standing& standing,
                        const Turn& turn) {
   CachedRecord* entry = stripe_.Find(key);

@@ -123,7 +123,7 @@ void Replier::Answer(PendingReply& operation, Outcome outcome, std::string bytes
 void Replier::HandOver(PendingReply& operation, Outcome outcome, std::string bytes, uint64_t after,
                        const Turn& turn, const Failure& failure) {
   CHECK(!operation.answered);
-  // Rule 4: "nothing was done" is said only when a crash cannot bring the own copy back.
+  // Invariant 4: a write is reported as not applied only when a crash cannot restore it.
   CHECK(outcome != Outcome::kRefused || !failure || !MayComeBack(operation.undone));
   operation.answered = true;
   if (operation.request == 0) return;
@@ -136,7 +136,7 @@ void Replier::HandOver(PendingReply& operation, Outcome outcome, std::string byt
        outcome == Outcome::kDone ? operation.group_time : 0, operation.is_recorded, failure});
 }
 
-// What may still take effect is no event yet, but nobody should keep a copy of what was there.
+// A write of unknown outcome is not published as done, but it invalidates clients' caches.
 void Replier::TellEvents(const PendingReply& operation, Outcome outcome, const Turn& turn) {
   if (operation.events.empty()) return;
   const uint32_t lane = deps_.stripes.LaneOf(stripe_);
@@ -148,8 +148,8 @@ void Replier::TellEvents(const PendingReply& operation, Outcome outcome, const T
   }
 }
 
-// What nobody has taken is undone in the own log, too; but that may lose the end of it in a crash,
-// and keep what was to be undone. It would be adopted like any other that is not decided.
+// A rejected write is undone in the local log. Until the undo is synced, a crash can restore the
+// write, and a later base could include it.
 bool Replier::MayComeBack(uint64_t undone) const { return undone > deps_.store.durable(); }
 
 void Replier::Refuse(PendingReply& operation, const Failure& failure, const Turn& turn) {

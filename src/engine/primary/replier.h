@@ -40,7 +40,7 @@ class Replier {
 
   // With that reply, which leaves when `after` is durable.
   void AnswerDone(PendingReply& operation, uint64_t after, const Turn& turn);
-  // The same for those of which enough replicas have what they wrote; `sequence` has the own copy.
+  // The same for the operations whose write quorum is met. `sequence` is that of the local copy.
   void AnswerReady(const Operations& operations, const WriteTally& tally, uint64_t sequence,
                    const Turn& turn);
   void AnswerIfReady(PendingReply& operation, const WriteTally& tally, uint64_t sequence,
@@ -56,7 +56,7 @@ class Replier {
   void Answer(PendingReply& operation, Outcome outcome, std::string bytes, uint64_t after,
               const Turn& turn, const Failure& failure = {});
 
-  // A first attempt has to go back if its retry may have come here before it.
+  // A first attempt is returned to its coordinator if its retry may have overtaken it.
   void OnRetry(const Attempt& retry) { retried_up_to_ = std::max(retried_up_to_, retry.since); }
   bool MayFollowRetry(const Attempt& first) const { return first.since <= retried_up_to_; }
 

@@ -12,8 +12,8 @@ namespace kindred {
 
 namespace {
 
-// A blind share is still good after another transaction, so it waits before it gives way. Two that
-// wait for each other lose this much time, and then queue for locks.
+// A share that has read nothing is still valid after another transaction, so it waits before it
+// aborts. Two that deadlock lose this much time, and then queue for locks.
 constexpr uint64_t kBlindWaitMs = 40;
 
 bool HasLiveMajority(uint32_t vnode, const ClusterView& view) {
@@ -80,7 +80,7 @@ bool ShareParticipant::MustAbortNoWait(const Commands& share, const CachedRecord
   return meets;
 }
 
-// The keys are its own until then.
+// The share keeps its locks meanwhile.
 void ShareParticipant::AwaitVerdict(PendingWrite& share, const Turn& turn) {
   CHECK(share.prepared());
   CHECK(!share.decided());
@@ -119,8 +119,8 @@ bool ShareParticipant::OnVerdict(const Verdict& verdict, size_t* keys_left, cons
   return is_whole;
 }
 
-// The replicas of these keys respond, so the commands would get more and more time
-// (routing/request_timeouts.h). Where they do not, a share makes way for unguarded writes.
+// The replicas of these keys respond, so the commands' deadlines would be extended again and again
+// (routing/request_timeouts.h). A share without a majority is abandoned by a tick instead.
 void ShareParticipant::OnInDoubt(const std::string& decision, const Turn& turn) {
   const auto refuse = [&](const auto& operations) {
     for (const OperationPtr& each : operations) {

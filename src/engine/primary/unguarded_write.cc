@@ -11,7 +11,7 @@
 namespace kindred {
 namespace {
 
-// For each stand-in, whose place it takes.
+// For each fallback node, the replicas that its hint is for.
 std::vector<Hint> AddressHints(const FallbackNodes& with, const ClusterView& view) {
   std::vector<Hint> hints(with.others.size());
   for (size_t i = 0; i < with.away.size() && !hints.empty(); ++i) {
@@ -25,8 +25,8 @@ std::vector<Hint> AddressHints(const FallbackNodes& with, const ClusterView& vie
 ReplicaSet CountedOf(const FallbackNodes& with, const ReplicaSet& replicas) {
   PeerList all = with.replicas;
   for (Peer peer : with.others) all.push_back(peer);
-  // The copies of who gives the vnode up go with him, and who gets it may have been filled already.
-  // Who is only to get it may not, if the next change wants it elsewhere.
+  // A leaving replica takes its copy with it, and its successor may have been filled already. A
+  // joining replica may never get the vnode, if the next change places it elsewhere.
   PeerList going;
   for (Peer peer : with.replicas) {
     if (!replicas.Stays(peer) || !replicas.Counts(peer)) going.push_back(peer);
@@ -72,8 +72,8 @@ bool UnguardedWrite::MayUseFallbacks(const PrimaryDeps& deps, const Operation& o
   const bool is_plain = commands.single() != nullptr && commands.keys.size() == 1 &&
                         commands.watches.empty() && !commands.HasScripts();
   const bool needs_no_base = commands.IsBlind() || operation.job.consistency.context.has_value();
-  // A stand-in has not kept what it wrote before, and its next name covers that. A plain write
-  // comes after it all the same; what a client's context has not seen has to stay.
+  // A fallback node's next dot covers its earlier writes, which it has not kept. A plain write
+  // replaces those anyway, but one with a client's context must keep what the client has not seen.
   const bool may_lead = with.others.Has(kSelf) && !operation.job.consistency.context.has_value();
   const bool takes_part = replicas.Counts(kSelf) || may_lead;
   return is_plain && needs_no_base && takes_part && operation.need <= replicas.Majority() &&
@@ -116,8 +116,7 @@ void UnguardedWrite::SendWithFallbacks(const FallbackNodes& with, bool follows_u
   const Context seen = operation.job.consistency.context.has_value()
                            ? *operation.job.consistency.context
                            : base.context;
-  // Whatever this node has written itself a plain write comes after; a client's context may not
-  // have seen it.
+  // A plain write replaces all earlier writes of this node. A client's context may not cover them.
   const bool hides = operation.job.consistency.context.has_value() &&
                      (follows_unknown || LeavesUndecided(deps_, base, seen));
   if (hides || !deps_.clock.Hear(seen, turn.now_ms) || !deps_.clock.HearRecord(base, turn.now_ms)) {
@@ -125,7 +124,7 @@ void UnguardedWrite::SendWithFallbacks(const FallbackNodes& with, bool follows_u
   }
   // Nothing would keep a second node from running it, too.
   if (operation.job.once.sent != 0) return replier_.Return(operation, {}, 0, turn);
-  // Who holds nothing of the key cannot say that there is nothing to delete.
+  // A fallback node cannot know that the key is absent, so it always writes a tombstone.
   const bool buries =
       !is_replica || (operation.job.consistency.context.has_value() && !base.versions.empty());
   Dot dot = {deps_.clock.actor(), deps_.clock.Name(turn.now_ms)};
@@ -213,7 +212,7 @@ void UnguardedWrite::SendToReplicas(const ReplicaSet& counted, const Record& rec
       tally_.AddNack(peer);
     }
   }
-  if (!replicas_.Has(kSelf)) return;  // a stand-in has hints instead
+  if (!replicas_.Has(kSelf)) return;  // a fallback node has hints instead
   frame->writes.push_back({&all, operation_->job.commands->vnode});
   deps_.changes.AddKey(*frame, entry_.key(), 0, /*is_wanted=*/true);
   deps_.changes.BeginFrame(frame);
@@ -222,7 +221,7 @@ void UnguardedWrite::SendToReplicas(const ReplicaSet& counted, const Record& rec
 
 void UnguardedWrite::Evaluate(const Turn& turn) {
   if (operation_->answered) return;
-  // Readers of a majority may count on it only if it was written to as many.
+  // It waits for lease holders only if its W is at least a majority.
   const bool holds_for_readers = !operation_->is_local &&
                                  operation_->need >= replicas_.Majority() &&
                                  !Sabotaged(deps_.settings.rules.leases_hold_writes);

@@ -1,12 +1,10 @@
-// A write of one key that is not guarded: with a client's context, or blind and content with fewer
-// replicas than a majority. It replaces just what the context has seen, or what this node knows;
-// what else there is stays beside it, as a sibling. The others get the whole record: a context that
-// names our own time covers all that we wrote before, so what of that still lives has to come
-// along.
+// An unguarded write of one key: it has a client's context, or reads nothing and needs less than a
+// majority. It replaces the versions that the client's context covers, or else those of this node.
+// Other versions stay as siblings. Replicas are sent the whole record, because the new dot covers
+// all earlier writes of this actor, including those that are still live.
 //
-// Where no majority can be reached stand-ins take the place of those that are away
-// (request/fallback_nodes.h). If no replica is there either, the first stand-in is the primary, and
-// what it keeps for them is all that it knows.
+// Without a majority, fallback nodes form a sloppy quorum (request/fallback_nodes.h). If no replica
+// is reachable, the first fallback node is the primary, and its base is its own hint.
 //
 // Part of a primary's batch, under its stripe's lock. It is over when its operation is answered,
 // which each of the Send methods and Evaluate may do, or when it needs_guard().
@@ -26,18 +24,18 @@ namespace kindred {
 
 class UnguardedWrite {
  public:
-  // `round`: what answers are to name.
+  // `round`: the id that replies carry.
   UnguardedWrite(Stripe& stripe, const PrimaryDeps& deps, Replier& replier, OperationPtr operation,
                  const ReplicaSet& replicas, uint64_t round);
 
-  // Whether versions would come along with such a write that are not decided yet.
+  // Whether such a write would copy uncommitted versions.
   static bool LeavesUndecided(const PrimaryDeps& deps, const Record& record, const Context& seen);
   static bool MayUseFallbacks(const PrimaryDeps& deps, const Operation& operation,
                               const ReplicaSet& replicas, const FallbackNodes& with);
 
   // `spread`: to all replicas; otherwise to this node's own only.
   void Send(bool spread, const Turn& turn);
-  // `follows_unknown`: a guarded write of the key has come to an unknown end.
+  // `follows_unknown`: the key's last guarded write has an unknown outcome.
   void SendWithFallbacks(const FallbackNodes& with, bool follows_unknown, FallbackActors& actors,
                          const Turn& turn);
   // To all replicas, of which only `site` count. `base`: what a majority of these has together;

@@ -1,4 +1,4 @@
-// Runs commands on collections beside the event loops (request/long_run.h).
+// Runs commands on collections on worker threads (request/long_run.h).
 //
 // For worker threads: these functions read from the disk, and lock a stripe for one page at a time.
 #ifndef KINDRED_PRIMARY_WORKER_RUN_H_

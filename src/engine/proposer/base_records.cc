@@ -47,11 +47,10 @@ bool BaseRecords::IsAsking(uint32_t need) const {
       });
 }
 
-// Only who has granted the vnode to this node counts: another may still be the one that makes a
-// majority for a write of somebody else, who named it before this node's grant. As it is, of any
-// write that is decided, or can be, one who counts has told. What the others have of a single key
-// is heeded all the same, or they would never be rid of what is not decided; of several it could be
-// a part of another group.
+// Only replicas that have granted the vnode to this node count for the majority, because any other
+// may still accept a write of the previous primary. So every write that is committed, or still can
+// be, is in a reply that counts. Other replies are merged too if there is one key, so that their
+// uncommitted versions get superseded. With several keys they could bring in half a group.
 bool BaseRecords::OnTell(Peer from, Tell&& tell) {
   if (tell.items.size() != size() || (tell.not_granted && size() > 1)) return false;
   if (HasTold(from)) return false;
@@ -72,11 +71,10 @@ bool BaseRecords::OnTell(Peer from, Tell&& tell) {
   return true;
 }
 
-// Our own records, which were some of those that were told, may have changed since they were asked
-// for.
+// The local records may have changed since the read began, so they are merged again.
 void BaseRecords::MergeTold() {
   CHECK(tallies_.size() == size());
-  CHECK(tallies_.front().IsQuorum());  // rule 2
+  CHECK(tallies_.front().IsQuorum());  // invariant 2
   merged_.clear();
   for (size_t i = 0; i < size(); ++i) {
     const Record& own = entries_[i]->record;
@@ -128,9 +126,9 @@ void BaseRecords::Conclude(const std::vector<UndecidedGroup>& groups, const Rule
   merged_.assign(records.begin(), records.end());
 }
 
-// Whoever runs it has heard `sent` and names a later dot; and of two guarded writes of one key the
-// later one was computed from a record that has the earlier one's dot. A flush takes away what
-// would show that.
+// A node that runs the command has advanced its clock past `sent`, so its dot is later. Each
+// guarded write of a key descends from the earlier ones, so the context has that dot, unless a
+// flush has removed it.
 bool BaseRecords::MayRun(size_t i, uint64_t sent, const Attempt& attempt, uint64_t actor) const {
   if (!attempt.empty() && stripe_.ForgottenUpTo(entries_[i]->key()) > attempt.since) return false;
   const auto may_be_it = [&](const Dot& dot) { return dot.actor != actor && dot.time > sent; };

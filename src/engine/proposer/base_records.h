@@ -1,7 +1,6 @@
-// The records that a primary computes from (rule 2 of guarded writes): its own, and where these are
-// not known to be fresh what a majority has as well. All keys are asked about in one message, which
-// a replica answers with what it has of them at one moment: of a group that only a few replicas
-// have, a majority is not to show one key and hide another.
+// The base of a write (invariant 2): the primary's own records, merged with a majority's unless
+// they are fresh. One request reads all keys, and a replica reads them atomically. Otherwise the
+// base could have some keys of a group and lack others.
 //
 // Part of a primary's batch, under its stripe's lock.
 #ifndef KINDRED_PROPOSER_BASE_RECORDS_H_
@@ -48,35 +47,34 @@ class BaseRecords {
   const Record& operator[](size_t i) const {
     return Differs(i) ? *merged_[i] : entries_[i]->record;
   }
-  // Replicas do: then the key is written even if nothing changes it.
+  // Whether the replicas differ. The key is then written even if no command changes it.
   bool Differs(size_t i) const { return !merged_.empty() && merged_[i].has_value(); }
   bool AnyDiffers() const { return !merged_.empty(); }
   uint64_t FlushedOf(size_t i) const { return stripe_.flushed(DbOf(entries_[i]->key())); }
 
-  // Goes by the own records alone.
+  // Discards what other replicas have reported.
   void ForgetOthers() { merged_.clear(); }
-  // Whether they have been those of a majority under the grant that began then.
+  // Whether they were read from a majority under the grant that began at `since`.
   bool AreFresh(uint64_t since) const;
   void MarkFresh(uint64_t since);  // but for those that differ
   void MarkDoubtful();
 
-  // Begins a question, to which `need` replicas are to answer, this one included.
+  // Begins a read that needs the replies of `need` replicas, including this one.
   void BeginAsking(const ReplicaSet& replicas, uint32_t need);
   void FillQuestion(Ask* ask) const;
-  // Whether BeginAsking would begin the same question now.
+  // Whether BeginAsking would begin the same read now.
   bool IsAsking(uint32_t need) const;
   bool HasTold(Peer peer) const { return tallies_.front().Has(peer); }
-  // True: that was enough, and the records are what all know together.
+  // True: the quorum is complete, and the records are merged.
   bool OnTell(Peer from, Tell&& tell);
 
-  // The groups that write one of the keys, and of which nobody knows whether they are decided:
-  // those that are kept here, and those that were told since the last call.
+  // The undecided groups of these keys: those stored here, and those reported since the last call.
   std::vector<MetGroup> TakeUndecided();
   // The records become what they are with these groups, or without them (proposer/conclusion.h).
   void Conclude(const std::vector<UndecidedGroup>& groups, const Rules& rules);
 
-  // Whether no other node than `actor` can have run a command on the i-th key that was sent then,
-  // or will.
+  // Whether no node but `actor` can have run, or will run, a command on the i-th key that was sent
+  // at the timestamp `sent`.
   bool MayRun(size_t i, uint64_t sent, const Attempt& attempt, uint64_t actor) const;
   // Where the history of the i-th key starts.
   Dot HeadOf(size_t i, const Rules& rules) const;

@@ -12,7 +12,7 @@
 namespace kindred {
 namespace {
 
-// The newest first: what it was computed from tells of the earlier ones.
+// The newest first, because its base shows which earlier groups it depends on.
 void SortByTime(std::vector<UndecidedGroup>* groups) {
   std::ranges::sort(*groups, [](const UndecidedGroup& a, const UndecidedGroup& b) {
     const Dot &x = NameOf(*a), &y = NameOf(*b);

@@ -1,7 +1,7 @@
-// What becomes of groups of writes of which nobody knows whether they are decided, as their primary
-// has died (replica/undecided_groups.h). The next one writes what Conclude says as a group of its
-// own, before anything else that wants one of the keys (Primary::AwaitsConclusion); what nobody
-// touches is concluded in the background (coordinator/concluder.h). Pure.
+// Recovery of the undecided groups that a failed primary has left (replica/undecided_groups.h). The
+// next primary writes the result of Conclude as a new group, before any other write of these keys
+// (Primary::AwaitsConclusion). Groups that no request touches are recovered in the background
+// (coordinator/concluder.h). These functions are pure.
 #ifndef KINDRED_PROPOSER_CONCLUSION_H_
 #define KINDRED_PROPOSER_CONCLUSION_H_
 
@@ -17,16 +17,14 @@
 
 namespace kindred {
 
-// `keys`: record keys, among them all that the groups write; `shown`: what a majority of their
-// replicas shows of them, merged. Returns what the keys are to be: of each group all that it
-// writes, or nothing.
+// `keys` includes all record keys that the groups write. `shown` has their visible records, merged
+// from a majority. Returns the new records, with each group applied whole or not at all.
 //
-// A group is dropped if one of its writes has been overtaken, by a guarded version that is later
-// and was computed without it: whoever wrote that has asked a majority, and none of them kept the
-// group or had anything that came of it, so it was not decided and cannot be any more. All others
-// are adopted: they may be decided, and nobody has done anything that speaks against it. Later
-// groups are looked at first, and what an adopted one was computed from is adopted with it. Of a
-// part that still names a decision nothing is adopted: that says that all is dropped.
+// A group is dropped if a later guarded version of one of its keys was computed without it. That
+// version's base came from a majority that lacked the group, so the group was not committed and
+// never can be. Any other group may be committed, and is adopted. Later groups are handled first,
+// and an adopted group brings along those that it was computed from. A share that still names its
+// commit record here was aborted, and is dropped.
 std::vector<Record> Conclude(const std::vector<std::string>& keys, std::vector<Record> shown,
                              std::vector<UndecidedGroup> groups,
                              const std::function<uint64_t(uint8_t db)>& flushed,

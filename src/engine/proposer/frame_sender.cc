@@ -44,7 +44,7 @@ FrameSender::FrameSender(const PrimaryDeps& deps, uint32_t loop)
   scratch_.items.emplace_back();
 }
 
-// A suspect is spared, unless it takes the suspects to make a majority.
+// A replica that is suspected to be down is skipped, unless the majority needs it.
 WriteQuorum FrameSender::QuorumOf(const ReplicaSet& replicas, const ClusterView& view) {
   PeerList targets;
   std::ranges::copy_if(replicas, std::back_inserter(targets),
@@ -57,8 +57,8 @@ WriteQuorum FrameSender::QuorumOf(const ReplicaSet& replicas, const ClusterView&
   return quorum;
 }
 
-// A standing is taken with the peer's first write. A later one would vouch for changes of the
-// frame's keys that the frame does not have.
+// The change counters (Standing) are read at the peer's first write. Later ones could count changes
+// of the frame's keys that the frame does not have.
 const WriteQuorum& FrameSender::QuorumIn(OpenFrame& frame, const ReplicaSet& replicas,
                                          const Turn& turn) const {
   auto& quorums = frame.sent->quorums;
@@ -107,7 +107,7 @@ Changes::Place FrameSender::Add(const Write& write, const Turn& turn) {
   frame.ends.emplace_back(frame.entries.size(), frame.history.size());
   const bool is_full = frame.ends.size() == kFrameEntriesMax ||
                        frame.entries.size() + frame.history.size() >= kFullFrameBytes;
-  // No answer would end a write that nobody is sent.
+  // A write without receivers gets no reply that would end it later.
   if (is_full || quorum.sent == 0) Send(frame, turn);
   return place;
 }
@@ -146,7 +146,8 @@ void FrameSender::Begin(const std::shared_ptr<SentFrame>& frame, const Turn& tur
   frame->id = std::exchange(next_id_, EntryId(next_id_, frame->writes.size()));
   frame->lane = deps_.stripes.LaneOfVnode(frame->writes.front().vnode);
   frame->sent_ms = turn.now_ms;
-  // Rule 5: a frame leaves once, on the lane of all of its writes, and has them in their order.
+  // Invariant 5: a frame leaves once, on the lane of all of its writes, and has them in their
+  // order.
   CHECK(!frame->is_sent.load(std::memory_order_relaxed));
   SLOW_CHECK(std::ranges::all_of(frame->writes, [&](const auto& write) {
     return deps_.stripes.LaneOfVnode(write.vnode) == frame->lane;

@@ -28,7 +28,7 @@ class FrameSender {
     uint32_t vnode;
     uint32_t slot;  // see SentFrame::Write, as for the next two
     const void *pending, *record;
-    absl::FunctionRef<bool(size_t key)> is_in_step;  // then it need not be looked up with each ack
+    absl::FunctionRef<bool(size_t key)> is_in_step;  // validated: acks need not look it up
     bool joins_part = false;                         // it is counted in a PartTally
   };
 

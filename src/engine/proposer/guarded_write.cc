@@ -38,7 +38,8 @@ void GuardedWrite::Send(Guarded& message, std::span<const Change> patches,
   CHECK(keys_.empty());
   CHECK(!entries_.empty());
   CHECK(entries_.size() == message.items.size());
-  // Rule 1: the dots, which ascend, are granted to this node, and later than all that they replace.
+  // Invariant 1: the dots, which ascend, are granted to this node, and later than all that they
+  // replace.
   SLOW_CHECK(
       std::ranges::is_sorted(message.items, {}, [](const auto& item) { return item.dot.time; }));
   CHECK(replicas.size() == 1 || message.items.back().dot.time < deps_.grants.UntilOf(vnode_) ||
@@ -55,7 +56,7 @@ void GuardedWrite::Send(Guarded& message, std::span<const Change> patches,
     keys_[i].generation = std::exchange(entries_[i]->generation, 0);
     keys_[i].base = message.items[i].base;
   }
-  // If it was in step it will be when it is decided.
+  // A record that was validated for lease reads is so again after the commit.
   const auto is_in_step = [this](size_t i) {
     return keys_[i].generation != 0 && keys_[i].generation == deps_.node.generations.Of(vnode_);
   };
@@ -65,14 +66,14 @@ void GuardedWrite::Send(Guarded& message, std::span<const Change> patches,
       turn);
   tally_ = WriteTally(place_.frame->writes[place_.index].quorum);
   LogOwn(message, patches);
-  SLOW_CHECK(!IsShown() || Excused(rules.own_copy_last));  // rule 4
+  SLOW_CHECK(!IsShown() || Excused(rules.own_copy_last));  // invariant 4
 }
 
 bool GuardedWrite::IsShown() const {
   return entries_.front()->record.context.Covers(keys_.front().dot);
 }
 
-// What this node tells the others of it.
+// Whether this node's commit watermark includes it.
 bool GuardedWrite::MayBeCopied() const {
   return deps_.node.clock.IsDecided(keys_.front().dot, deps_.stripe.store().durable());
 }
@@ -115,7 +116,7 @@ bool GuardedWrite::SendWhole(Peer to, const Turn& turn) {
   return true;
 }
 
-// As a replica, this node would take it.
+// Whether this node accepts it as a replica.
 bool GuardedWrite::OwnMayTake() const {
   const Rules& rules = deps_.node.settings.rules;
   if (Sabotaged(rules.own_copy_last)) return true;
@@ -130,8 +131,8 @@ bool GuardedWrite::OwnMayTake() const {
   return true;
 }
 
-// Whoever reads under a lease would go on to answer what was before, though others could have been
-// told of the write. It waits until he has heard of it, or his lease has ended.
+// Invariant 8: the write stays open until each lease holder has heard of it, or its lease has
+// expired. Until then the holder could return the previous value.
 GuardedWrite::Outcome GuardedWrite::Evaluate(const Turn& turn) {
   if (decided_) return Outcome::kDecided;
   if (prepared_) return Outcome::kPrepared;
@@ -151,7 +152,7 @@ GuardedWrite::Outcome GuardedWrite::Evaluate(const Turn& turn) {
     // A prepared share outlasts a crash of any node that has counted for it.
     CHECK(tally_.OthersSuffice(replicas().Majority()) ||
           sequence_ <= deps_.stripe.store().durable());
-    // From now on this node tells of its own copy like the others.
+    // From now on this node reports the share to readers, as the other replicas do.
     deps_.stripe.RestoreGroup(message_);
     prepared_ = true;
     return Outcome::kPrepared;
@@ -164,8 +165,9 @@ GuardedWrite::Outcome GuardedWrite::Evaluate(const Turn& turn) {
   return tally_.NobodyTook() || IsOverByFlush(turn) ? Outcome::kRejected : Outcome::kUnknown;
 }
 
-// Too few have taken it, and a flush has ended it since: it can not have been decided, nor has
-// another primary met it if there was none. REQUIRES: all have answered.
+// Whether a write that only a minority has accepted can be treated as rejected: a flush has removed
+// it since, and there was no other primary that could have adopted it. REQUIRES: all replicas have
+// replied.
 bool GuardedWrite::IsOverByFlush(const Turn& turn) const {
   CHECK(tally_.AllAnswered());
   CHECK(!tally_.Decided());
@@ -183,24 +185,24 @@ bool GuardedWrite::IsOverByFlush(const Turn& turn) const {
   return flushed && is_unbroken && deps_.grants.SinceOf(vnode_) <= time;
 }
 
-// Others may have more of its keys than this node shows.
+// Other replicas may have versions of its keys that this node lacks.
 void GuardedWrite::Doubt() {
   deps_.grants.Doubt(vnode_);
   if (!Sabotaged(deps_.node.settings.rules.doubt_invalidates)) deps_.node.generations.Leave(vnode_);
 }
 
-// While a share was kept the vnode may have been another's.
+// While a share was prepared, another node may have held the grant.
 bool GuardedWrite::IsOwnCurrent() const {
   return tally_.own() && (!prepared_ || deps_.grants.SinceOf(vnode_) == since_);
 }
 
 void GuardedWrite::Settle(const Turn& turn) {
   CHECK(!decided_);
-  // Rule 4: it shows only with a majority, to which a withdrawn own copy does not count.
+  // Invariant 4: it is visible only with a majority, for which a withdrawn copy does not count.
   CHECK(tally_.Decided());
   CHECK(!withdrawn_ || !tally_.own());
-  CHECK(is_sent());            // rule 5: or the key's next write could overtake it
-  SLOW_CHECK(!MayBeCopied());  // rule 6
+  CHECK(is_sent());            // invariant 5: or the key's next write could overtake it
+  SLOW_CHECK(!MayBeCopied());  // invariant 6
   decided_ = true;
   deps_.node.changes.EndWrite(place_, true);
   if (is_kept_aside_) {
@@ -238,9 +240,9 @@ void GuardedWrite::TellReplicas(const std::vector<Dot>& concluded, const Turn& t
   }
 }
 
-// An aborted share needs no conclusion, as nobody will ever adopt it. No record has its dots, so
-// they need not count as undecided. A replica that misses this tells of the share, which is
-// concluded then.
+// An aborted share needs no recovery, as no primary will adopt it. No record has its dots, so the
+// commit watermark may pass them. A replica that misses the abort reports the share later, and it
+// is recovered then.
 void GuardedWrite::Conclude(bool done, const Turn& turn) {
   CHECK(prepared_);
   CHECK(!decided_);
@@ -267,19 +269,19 @@ void GuardedWrite::Withdraw() {
   }
 }
 
-// Nothing of it shows. What is kept aside, and somebody may have taken, is kept here as well until
-// it is concluded, though only in memory if it has been withdrawn: a later write of this actor
-// would cover its dots, and so has to be computed from it.
+// The write stays invisible. A group that a replica may have accepted is also kept here until it is
+// recovered, though only in memory if it was withdrawn. A later write of this actor would cover its
+// dots, and so has to be computed from it.
 uint64_t GuardedWrite::Abandon(bool taken) {
   CHECK(!decided_);
-  CHECK(is_sent());  // rule 5
+  CHECK(is_sent());  // invariant 5
   CHECK(taken || !prepared_);
   Doubt();
   for (size_t i = 0; i < entries_.size(); ++i) {
     entries_[i]->fresh_since = 0;
     deps_.node.clock.Settle(keys_[i].dot.time, false, 0);
   }
-  SLOW_CHECK(!MayBeCopied());  // rule 6
+  SLOW_CHECK(!MayBeCopied());  // invariant 6
   deps_.node.changes.EndWrite(place_, false);
   if (!is_kept_aside_) {
     deps_.stripe.Revert(*entries_.front());

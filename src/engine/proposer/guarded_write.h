@@ -1,11 +1,10 @@
-// A guarded write on its way to the replicas: of one key, or of several as one. The others are sent
-// it and this node logs it at the same moment; its own copy shows, and counts, only when it makes a
-// majority with theirs (rule 4 in primary/primary.h).
+// Phase 2 of a guarded write, of one key or of a group. This node sends it to the other replicas
+// and logs it in parallel. Its own copy is visible, and counts, only when it completes a majority
+// (invariant 4).
 //
-// What is kept aside (Guarded::IsKeptAside) shows nowhere before it is decided; its writer tells
-// when that is. Where it takes the own copy for that, that has to be synced: what is computed from
-// the write may touch some of its keys only, and others would have that while a crash of this node
-// has taken the write itself away.
+// A group (Guarded::IsKeptAside) is invisible at every replica until the primary announces its
+// commit. The primary's copy counts for it only when that is synced. Otherwise a later write of
+// some of its keys could survive a crash that loses the group itself.
 //
 // Owned by its primary; guarded by the stripe's lock.
 #ifndef KINDRED_PROPOSER_GUARDED_WRITE_H_
@@ -30,10 +29,10 @@ class GuardedWrite {
  public:
   enum class Outcome : uint8_t {
     kOpen,
-    kDecided,   // a majority has it, and it shows here
-    kPrepared,  // a majority has it: what becomes of it its decision says
-    kRejected,  // nor will anybody: the commands may be run again
-    kUnknown    // all have answered, and too few have taken it
+    kDecided,   // committed, and visible here
+    kPrepared,  // a majority has the share, whose commit record decides its outcome
+    kRejected,  // it can never take effect, so the commands may run again
+    kUnknown    // all replicas have replied, and too few have accepted it
   };
 
   // Of its stripe. All of them outlive it, and so does this.
@@ -63,8 +62,7 @@ class GuardedWrite {
   void OnHeard(Peer from) { tally_.AddHeard(from); }
   void OnAnswers(const WriteTally& of_part) { tally_.AddAll(of_part); }
   void OnNack(Peer from) { tally_.AddNack(from); }
-  // The replica has not got the value that a part or a marker was made for. True: it is sent the
-  // whole.
+  // The replica lacks the base of a delta or a marker. True: it is sent the whole value.
   bool SendWhole(Peer to, const Turn& turn);
   Outcome Evaluate(const Turn& turn);
 
@@ -77,11 +75,11 @@ class GuardedWrite {
     return *message_;
   }
 
-  // The vnode is about to be granted to another: the own copy is taken back for good. What is kept
-  // stays: that it is may have been told.
+  // The vnode is about to be granted to another node: undoes the local copy for good. A prepared
+  // share stays, because its vote may have been sent.
   void Withdraw();
-  // It is over, as far as this node is concerned. `taken`: somebody may have it. Returns the
-  // sequence from which on a crash does not bring it back.
+  // Gives up an uncommitted write. `taken`: a replica may have accepted it. Returns the log
+  // sequence that has to be synced before a crash cannot restore it.
   uint64_t Abandon(bool taken);
 
   bool decided() const { return decided_; }
@@ -94,8 +92,8 @@ class GuardedWrite {
  private:
   struct Key {
     Dot dot;
-    // What the own record was in step with. While the write is on its way others may all have it
-    // that this node has not heard of.
+    // The generation in which the record was validated for lease reads. That is suspended during
+    // the write, which the other replicas may commit before this node hears of it.
     uint64_t generation = 0;
     Context base;
   };
@@ -124,8 +122,8 @@ class GuardedWrite {
   uint64_t sequence_ = 0;
   const CachedRecords entries_;
   OfKeys<Key> keys_;
-  UndecidedGroup message_;  // only if it is kept aside, or was sent as a patch
-  Record next_;             // what it makes of the own record, unless it is kept aside
+  UndecidedGroup message_;  // only for a group or a delta
+  Record next_;             // the new local record, except for a group
 };
 
 }  // namespace kindred

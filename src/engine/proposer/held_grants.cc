@@ -13,16 +13,16 @@
 namespace kindred {
 namespace {
 
-constexpr uint32_t kAskedAgainMax = 4;  // a question whose answer nobody waits for
+constexpr uint32_t kAskedAgainMax = 4;  // for a request that no batch waits for
 constexpr uint64_t kInUseMs = 30000;    // grants that were wanted so recently are renewed
 constexpr uint64_t kMoments = 4;        // at which stripes renew, in half a grant's time
-// So long after this node has stood aside others may still be writing in its place.
+// For this long after this node has stood aside, others may still be writing in its place.
 constexpr uint64_t kHandOverMs = 1000;
-// A grant lasts at least so many times as long as the question before it has waited.
+// A grant's minimum length, as a multiple of the time that the previous request took.
 constexpr uint64_t kLengthPerWait = 4;
 
-// Two nodes that ask for a vnode at the same moment refuse each other. Each asks again so much
-// later. It differs from try to try, or two nodes with the same delay would meet for ever.
+// Jitter for retries, as two nodes that request a vnode at the same moment refuse each other. It
+// differs from try to try, or two nodes with the same delay would collide for ever.
 uint64_t ApartMs(uint64_t actor, uint32_t asked_again) {
   constexpr uint64_t kApartMsMax = 61;
   constexpr uint32_t kBitsPerTry = 7;
@@ -169,7 +169,7 @@ uint64_t HeldGrants::RenewalMs(const Held& held, const Turn& turn) const {
   return (quarter_over_ms - first_ms + apart_ms - 1) / apart_ms * apart_ms + first_ms;
 }
 
-// Once: whoever has it now may renew it as often as it likes.
+// Only the first call counts, so the new holder's renewals do not move `lost_ms`.
 void HeldGrants::GiveUp(uint32_t vnode, const Turn& turn) {
   Held* const held = Find(vnode);
   if (held == nullptr || held->until == 0) return;
@@ -178,9 +178,9 @@ void HeldGrants::GiveUp(uint32_t vnode, const Turn& turn) {
   held->least_ms = 0;
 }
 
-// Who has lost a vnode leaves it to the other for a moment: taking it back at once would only go
-// back and forth, and each time the dots would have to be later than all that was granted. Nor may
-// this node's own replica have it granted to another who reads under a lease.
+// A node that has lost a grant backs off. Otherwise two primaries would duel, and each takeover
+// would advance the clocks. It also waits while another node holds the local replica's grant and a
+// read lease covers the vnode.
 bool HeldGrants::MayAsk(uint32_t vnode, const Held& held, const Turn& turn) {
   if (!MayCompete(deps_.settings.rules, vnode, *turn.view)) return false;
   if (held.lost_ms != 0 && turn.now_ms < held.lost_ms + deps_.settings.grant_tenure_ms) {
@@ -199,7 +199,7 @@ bool HeldGrants::IsAnothers(const Grant& grant, const Turn& turn) const {
                            : grant.holder != deps_.clock.actor();
 }
 
-// Whoever is not the primary any more lets its grants run out: the one who is asks for them.
+// A node that is no longer the primary lets its grants expire.
 bool HeldGrants::IsPrimary(uint32_t vnode, const Turn& turn) const {
   return turn.view->PrimaryOf(vnode) == kSelf ||
          Sabotaged(deps_.settings.rules.first_alive_is_primary);
@@ -210,9 +210,9 @@ bool HeldGrants::IsWaitedFor(const Held& held) const {
                              [this](uint64_t batch) { return owner_.WaitsForGrant(batch); });
 }
 
-// How far ahead times are asked for: as long as the vnode has been ours without a break. Whoever
-// takes over names times above those, so two nodes that take a vnode from each other again and
-// again would push all clocks ahead of the time.
+// A grant is requested for as long as this node has held it without interruption. A takeover
+// advances the clock to the grant's end, so duelling primaries with long grants would push all
+// clocks far ahead.
 uint64_t HeldGrants::LengthMs(const Held& held, uint64_t now, const Turn& turn) const {
   const uint64_t longest = deps_.settings.grant_ms;
   const uint64_t held_ms = held.until == 0 || now < held.since ? 0 : MsOfTime(now - held.since);
@@ -244,9 +244,8 @@ PeerList HeldGrants::AwaitedFor(uint32_t vnode, const Turn& turn) const {
   return turn.view->AliveOf(turn.view->ReplicasOf(vnode));
 }
 
-// Asks for these vnodes' times in one message a replica. This node's own replica grants at once:
-// its grant is logged before any write under it, so that what is durable is always a beginning of
-// that order.
+// Requests these grants, in one message for each replica. The local replica grants without a sync:
+// its grant is logged before any write under it, and a crash keeps a prefix of the log.
 void HeldGrants::Ask(const std::vector<uint32_t>& vnodes, const Turn& turn) {
   SLOW_CHECK(stripe_.mutex().IsHeld());
   DotClock& clock = deps_.clock;
@@ -274,7 +273,7 @@ void HeldGrants::Ask(const std::vector<uint32_t>& vnodes, const Turn& turn) {
       continue;
     const Grants::Answer answer =
         stripe_.OnPrepare(vnode, deps_.clock.actor(), from, held.asked.until);
-    if (!answer.granted) continue;  // another has it until the end of time: nothing lies beyond
+    if (!answer.granted) continue;  // another's grant ends at the highest timestamp
     stripe_.grants().HeldBy(vnode, kSelf);
     if (answer.taken_over) deps_.lease_keeper.NoteChange(vnode);
     held.granted_by.emplace_back(answer.since, kSelf);
@@ -344,8 +343,7 @@ void HeldGrants::OnGrantReply(Peer from, const Prepared& prepared, const Turn& t
 void HeldGrants::OnAnswered(uint32_t vnode, const Turn& turn) {
   Held& held = Of(vnode);
   CHECK(held.round != 0);
-  // In the order in which they granted it: the one that makes a majority says since when one is
-  // ours.
+  // The grant is uninterrupted since the earliest time from which a majority's grants all are.
   std::ranges::sort(held.granted_by);
   PeerList granters;
   uint64_t since = 0;
@@ -359,7 +357,7 @@ void HeldGrants::OnAnswered(uint32_t vnode, const Turn& turn) {
     if (!std::ranges::all_of(held.awaited, has_answered)) return;
     const auto has_refused = [&](Peer peer) { return held.refused_by.Has(peer); };
     if (std::ranges::any_of(held.awaited, has_refused) && held.refused++ == 0) {
-      return Ask({vnode}, turn);  // for a later time, which it has named
+      return Ask({vnode}, turn);  // from the timestamp in the refusal
     }
     const bool careless = Sabotaged(deps_.settings.rules.notice_broken_grant) && held.since != 0;
     if (since > held.since && !careless) held.since = since;
@@ -375,8 +373,8 @@ void HeldGrants::OnAnswered(uint32_t vnode, const Turn& turn) {
     if (!held.refused_by.Has(peer)) may_grant.push_back(peer);
   }
   if (held.replicas.IsMajority(may_grant)) return;
-  // Somebody else has it, and now we know from when on we may have it. Nothing is taken back that
-  // nobody waits for; who waits does so until his time is over.
+  // Another node holds the grant, and the refusals have said where it ends. This node asks again
+  // only while a batch waits for it.
   held.until = 0;
   if (!IsWaitedFor(held)) return EndAsking(vnode, false, turn);
   if (held.refused++ == 0) Ask({vnode}, turn);
@@ -402,15 +400,14 @@ void HeldGrants::OnLinkUp() {
   }
 }
 
-// The data has been dealt anew, and this node has become the primary of vnodes that are in use. It
-// asks for all of them together: the leases of their readers run out at the same time then, not one
-// after the other as the vnodes are written.
+// A new topology has made this node the primary of vnodes that are in use. It requests all their
+// grants together, so that their read leases expire in parallel, not one after the other.
 void HeldGrants::TakeOver(const Turn& turn) {
   dealt_epoch_ = turn.view->dealt_epoch();
   // A node that has just started takes itself for the primary until enough of its links are up.
   if (deps_.cluster.stands_down()) return;
   const uint64_t now = deps_.clock.Peek(turn.now_ms);
-  // Some clock is, or was, ahead: who has a vnode then keeps it from others until that time.
+  // A clock is or was ahead, so grants that were given now would reach far into the future.
   if (MsOfTime(now) > turn.time_ms + deps_.settings.grant_ms) return;
   for (uint32_t vnode = index_; vnode < turn.view->topology().vnode_count();
        vnode += deps_.stripes.size()) {

@@ -1,14 +1,13 @@
-// As a primary: up to which time a majority of each vnode's replicas lets this node name guarded
-// dots, and since when that majority has granted to nobody else. What replicas gave is
-// replica/grants.h; this is the asker's side, which asks for them when a write wants one, and
-// renews those that are in use.
+// The primary's side of grants, which is Paxos phase 1; replica/grants.h is the replica's side. For
+// each vnode it knows below which timestamp a majority lets this node write, and since when that
+// grant is uninterrupted. It requests a grant when a write needs one, and renews those in use.
 //
-// With the question goes the root of the vnode's digests, where replicas keep these. If those who
-// grant it have the same, that is what a base of each key would have found (rule 2 in
-// primary/primary.h): the whole vnode is *fresh*, also keys that are new or not in memory.
+// A request carries the vnode's Merkle root, if replicas keep one. If a majority has the same root,
+// that replaces the base read of every key (invariant 2): the whole vnode is *fresh*, including
+// keys that are new or not in memory.
 //
-// A question that times out is repeated to the silent replicas, and keeps its round and its
-// answers. One whose times have passed is replaced by a new round, for a longer grant.
+// A request that times out is repeated to the silent replicas, and keeps its round and its replies.
+// If its range of timestamps has passed, a new round asks for a longer grant.
 //
 // Part of a stripe's primary; guarded by the stripe's lock.
 #ifndef KINDRED_PROPOSER_HELD_GRANTS_H_
@@ -32,11 +31,11 @@ namespace kindred {
 
 class HeldGrants {
  public:
-  // Whose batches, by number, wait for grants.
+  // Owns the batches that wait for grants, which are known here by number.
   class Owner {
    public:
     virtual bool WaitsForGrant(uint64_t batch) const = 0;
-    // It has been granted, or is another's.
+    // The request has succeeded, or another node holds the grant.
     virtual void OnGrantEnded(uint64_t batch, bool granted, const Turn& turn) = 0;
 
    protected:
@@ -46,25 +45,25 @@ class HeldGrants {
   HeldGrants(Stripe& stripe, const PrimaryDeps& deps, uint32_t index, Owner& owner)
       : stripe_(stripe), deps_(deps), index_(index), owner_(owner) {}
 
-  // Whether dots may be named now, and for a moment longer.
+  // Whether the grant covers the next few timestamps.
   bool Has(uint32_t vnode, const Turn& turn) const;
-  void Fetch(uint32_t vnode) const;  // a hint that this is asked soon
+  void Fetch(uint32_t vnode) const;  // prefetches its state
   uint64_t SinceOf(uint32_t vnode) const;
   uint64_t UntilOf(uint32_t vnode) const;
   bool IsFresh(uint32_t vnode) const;
   // Whether these records of the vnode are fresh, so that a write need not read a majority.
   bool IsFresh(const BaseRecords& base, uint32_t vnode) const;
-  // Others may have more of one of its keys than this node.
+  // The vnode is no longer fresh: other replicas may have versions that this node lacks.
   void Doubt(uint32_t vnode);
 
   // Something is to be written in the vnode. Returns Has.
   bool Use(uint32_t vnode, const Turn& turn);
   // The same. False: the batch waits, and the owner will hear of it.
   bool Want(uint32_t vnode, uint64_t batch, const Turn& turn);
-  // Somebody reads a vnode that not all replicas have granted to this node, its primary: then no
-  // lease covers it (state/cache_generations.h).
+  // Requests the grant for a reader: no lease covers a vnode that not all replicas have granted to
+  // its primary (state/cache_generations.h).
   void WantForReads(uint32_t vnode, const Turn& turn);
-  // Another has the vnode, or asks for it.
+  // Another node holds the grant, or requests it.
   void GiveUp(uint32_t vnode, const Turn& turn);
 
   void OnGrantReply(Peer from, const Prepared& prepared, const Turn& turn);
@@ -75,12 +74,12 @@ class HeldGrants {
  private:
   struct Held {
     uint32_t vnode = 0;
-    uint64_t until = 0;        // guarded dots below this may be named; 0: none
-    uint64_t since = 0;        // a majority has been ours without a break since then
+    uint64_t until = 0;        // timestamps below this are granted; 0: none
+    uint64_t since = 0;        // the grant is uninterrupted since this timestamp
     uint64_t fresh_since = 0;  // the `since` under which all of it is fresh; 0: none
     uint64_t used_ms = 0;      // when it was last wanted for a write
-    uint64_t lost_ms = 0;      // when another was seen to have it
-    uint64_t least_ms = 0;     // of its length, since answers have been slow
+    uint64_t lost_ms = 0;      // when another node was seen to hold it
+    uint64_t least_ms = 0;     // minimum length, raised by slow replies
     bool takes_over = false;   // wanted, though nothing is written yet
 
     // While asking.
@@ -90,12 +89,12 @@ class HeldGrants {
     uint64_t asked_epoch = 0;
     uint64_t begun_ms = 0;  // when the round began
     uint64_t asked_ms = 0;
-    uint32_t asked_again = 0;  // for want of answers
-    uint32_t refused = 0;      // times that another was seen to have it
-    PeerList awaited;          // who may still be writing it: see AwaitedFor
-    PeerList same;             // who had this root; without this node if that is in doubt
+    uint32_t asked_again = 0;  // repeats after timeouts
+    uint32_t refused = 0;      // rounds that were refused
+    PeerList awaited;          // replicas that may still be writing: see AwaitedFor
+    PeerList same;             // replicas with this root; not this node after Doubt
     PeerList refused_by;       // or not to be reached
-    std::vector<std::pair<uint64_t, Peer>> granted_by;  // and without a break since when
+    std::vector<std::pair<uint64_t, Peer>> granted_by;  // each with its `since`
     std::vector<uint64_t> waiting;                      // batches
 
     bool HasAnswered(Peer peer) const;

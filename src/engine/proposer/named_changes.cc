@@ -12,9 +12,9 @@ namespace {
 // The further pages of a write get no history. A retry finds the write through their owner.
 constexpr size_t kLinkedPagesMax = 256;
 
-// The newest version again, under a new name, but as old as it was; the siblings that clients made
-// stay. Of the other guarded versions only the newest may: the rest are writes that nobody has
-// acknowledged, and that it has overtaken. An edit also stays under its own name (see KeepEdits).
+// Writes the newest version again, with a new dot and its original write time. Siblings that
+// clients made stay. Of the guarded versions only the newest stays, as it has superseded the rest,
+// which were never acknowledged. An edit also stays under its own dot (see KeepEdits).
 void TakeAsItIs(const Record& base, Guarded::Item* item) {
   item->change = Change::Delete();
   const Version* newest = Newest(base);
@@ -31,8 +31,8 @@ void TakeAsItIs(const Record& base, Guarded::Item* item) {
   }
 }
 
-// A write that is overtaken takes along what it has replaced. So an edit stays beside the value
-// that has absorbed it, until a later write finds it absorbed by a decided version.
+// If a write is superseded, what it has absorbed is lost with it. So an edit stays as a sibling
+// until a later write finds that a committed version has absorbed it.
 void KeepEdits(const Record& base, bool is_decided, Guarded::Item* item) {
   const Version* const newest = Newest(base);
   for (const Version& edit : base.versions) {
@@ -66,11 +66,11 @@ bool NameChanges(const PrimaryDeps& deps, const BaseRecords& base, std::vector<C
   SLOW_CHECK(!Stripe::Mutex::IsNoneHeld());
   DotClock& clock = deps.clock;
   auto& [message, entries, patches, history] = *named;
-  // Who lacks something is sent the whole.
+  // If the replicas differ, the whole value is sent instead of a delta.
   const auto travels_in_part = [&](size_t i) {
     return changes[i].what == Change::What::kDelta && !base.Differs(i);
   };
-  // A long string that only gets a new name travels as an empty delta.
+  // A long string that only gets a new dot is sent as an empty delta.
   const auto is_long_and_known = [&](size_t i) {
     return !alone && !base.Differs(i) && base[i].versions.size() == 1 &&
            StringBytesOf(base[i]) > deps.settings.fetched_string_bytes_max;

@@ -1,4 +1,4 @@
-// What commands have made of their keys, with a dot for each: the message of a guarded write.
+// Builds the message of a guarded write from the commands' changes, with a new dot for each key.
 #ifndef KINDRED_PROPOSER_NAMED_CHANGES_H_
 #define KINDRED_PROPOSER_NAMED_CHANGES_H_
 
@@ -18,11 +18,11 @@ struct NamedChanges {
   HistoryEntry history;         // without completions
 };
 
-// `changes`: by key; none: all stay as they are. Keys that stay get a dot, too: replicas then guard
-// what was read, a group of unknown outcome is met through any of its keys, and a second primary
-// finds that a command has been run. It is a marker where `may_mark` allows one (Guarded::Item).
-// Otherwise the key's value is written again under that dot, which overtakes every undecided write
-// of the key, and mends replicas that differ.
+// `changes` is by key, or empty if nothing changes. Unchanged keys get a dot too. So replicas
+// validate what was read, an undecided group is found through any of its keys, and a second primary
+// sees that a command has run. Such a key gets a marker if `may_mark` allows it (Guarded::Item).
+// Otherwise its value is written again, which supersedes every uncommitted write of the key and
+// repairs replicas that differ.
 //
 // `alone`: there is no other replica. False: no dots are left before `until`, where the grant ends.
 // REQUIRES: the stripe's lock.
