@@ -142,11 +142,11 @@ void Primary::Drain(const Turn& turn) {
   if (!pauses_.empty()) pauses_.EndExpired(turn);
   // While writes are paused, operations wait for a later tick. A replaced node returns them.
   if (turn.view->paused() && !deps_.cluster.is_replaced()) return;
-  while (Batch* const next = locks_.LockNext()) Begin(*next, turn);
+  while (OperationBatch* const next = locks_.LockNext()) Begin(*next, turn);
   pauses_.AnswerReaders(turn);
 }
 
-void Primary::Begin(Batch& batch, const Turn& turn) {
+void Primary::Begin(OperationBatch& batch, const Turn& turn) {
   const OperationPtr first = batch.operations.front();  // it may outlive the batch
   CHECK(!first->answered);
   batch.vnode = first->job.commands->vnode;
@@ -162,7 +162,7 @@ void Primary::Begin(Batch& batch, const Turn& turn) {
 }
 
 // The number of replicas may have changed since the operations arrived.
-void Primary::TakeReplicas(Batch& batch, const Turn& turn) {
+void Primary::TakeReplicas(OperationBatch& batch, const Turn& turn) {
   batch.replicas = turn.view->ReplicasOf(batch.vnode);
   for (const OperationPtr& operation : batch.operations) {
     const uint32_t least = operation->is_guarded ? batch.replicas.Majority() : 1;
@@ -170,7 +170,7 @@ void Primary::TakeReplicas(Batch& batch, const Turn& turn) {
   }
 }
 
-void Primary::Start(Batch& batch, const Turn& turn) {
+void Primary::Start(OperationBatch& batch, const Turn& turn) {
   CHECK(!batch.operations.empty());
   if (AwaitsFlush(batch, turn)) return;
   if (batch.operations.front()->is_local) return StartLocal(batch, turn);
@@ -184,7 +184,7 @@ void Primary::Start(Batch& batch, const Turn& turn) {
 
 // Returns the operations to their coordinators, which send them to the current primary. The reply
 // waits until a crash can no longer restore a write that was undone here.
-void Primary::PassOn(Batch& batch, const Turn& turn) {
+void Primary::PassOn(OperationBatch& batch, const Turn& turn) {
   const Failure why{.epoch = batch.replicas.epoch()};
   for (const OperationPtr& operation : batch.operations) {
     if (operation->answered) continue;
@@ -201,7 +201,7 @@ void Primary::PassOnWaiting(const Turn& turn) {
   }
 }
 
-void Primary::NeedGrant(Batch& batch, const Turn& turn) {
+void Primary::NeedGrant(OperationBatch& batch, const Turn& turn) {
   TakeReplicas(batch, turn);
   if (!batch.replicas.Has(kSelf)) return PassOn(batch, turn);
   // A node that stands aside does not take the vnode back for commands that came late.
@@ -217,12 +217,12 @@ void Primary::NeedGrant(Batch& batch, const Turn& turn) {
 }
 
 bool Primary::WaitsForGrant(uint64_t batch) const {
-  const Batch* const found = locks_.Find(batch);
+  const OperationBatch* const found = locks_.Find(batch);
   return found != nullptr && found->state == State::kGrant;
 }
 
 void Primary::OnGrantEnded(uint64_t number, bool granted, const Turn& turn) {
-  Batch& batch = locks_.At(number);
+  OperationBatch& batch = locks_.At(number);
   CHECK(batch.state == State::kGrant);
   const bool has_moved = !batch.replicas.IsSameAs(turn.view->ReplicasOf(batch.vnode));
   if (!granted && has_moved) return NeedGrant(batch, turn);
@@ -254,15 +254,15 @@ void Primary::TickDue(const Turn& turn) {
       std::exchange(ticked_view_, turn.view->version()) != turn.view->version();
   if (std::exchange(ticks_all_, false) || is_new_view || deps_.cluster.is_replaced()) {
     writes_.ForEach([&](PendingWrite& write) { tracker_.ScheduleTick(write, turn.now_ms); });
-    locks_.ForEachHolder([&](Batch& batch) { tracker_.ScheduleTick(batch, turn.now_ms); });
+    locks_.ForEachHolder([&](OperationBatch& batch) { tracker_.ScheduleTick(batch, turn.now_ms); });
   }
   writes_.ForDue(turn.now_ms, [&](PendingWrite& write) { fast_path_.Tick(write, turn); });
   for (const uint64_t number : tracker_.TakeDue(turn.now_ms)) {
-    if (Batch* const batch = locks_.Find(number)) Tick(*batch, turn);
+    if (OperationBatch* const batch = locks_.Find(number)) Tick(*batch, turn);
   }
 }
 
-void Primary::RenewDeadlines(Batch& batch, const RequestCost& cost, const Turn& turn) {
+void Primary::RenewDeadlines(OperationBatch& batch, const RequestCost& cost, const Turn& turn) {
   const auto renew = [&](Operation& operation) {
     if (operation.concludes.empty()) ExtendDeadline(&operation.deadline_ms, turn, cost);
   };
@@ -270,7 +270,7 @@ void Primary::RenewDeadlines(Batch& batch, const RequestCost& cost, const Turn& 
   for (CachedRecord* entry : batch.base.entries()) locks_.ForWaiting(entry, renew);
 }
 
-void Primary::Tick(Batch& batch, const Turn& turn) {
+void Primary::Tick(OperationBatch& batch, const Turn& turn) {
   // A worker's time does not count.
   if (const auto& run = batch.operations.front()->long_run;
       run != nullptr && run->commands != nullptr && !run->is_done) {
@@ -332,7 +332,7 @@ bool Primary::IsAtRest() {
   writes_.ForEach([&](const PendingWrite& write) {
     if (write.batch == nullptr && !write.prepared()) is_at_rest = false;
   });
-  locks_.ForEachHolder([&](const Batch& batch) {
+  locks_.ForEachHolder([&](const OperationBatch& batch) {
     const bool waits = batch.state == State::kAwaitsConclusion ||
                        batch.state == State::kAwaitsRecords || batch.state == State::kHeld ||
                        batch.state == State::kAwaitsReplicas || batch.state == State::kPaused;
@@ -349,7 +349,7 @@ std::vector<std::string> Primary::KeysInFlight() {
     if (write.batch != nullptr) return;
     for (const CachedRecord* entry : write.entries()) keys.emplace_back(entry->key());
   });
-  locks_.ForEachHolder([&](const Batch& batch) {
+  locks_.ForEachHolder([&](const OperationBatch& batch) {
     for (const CachedRecord* entry : batch.base.entries()) keys.emplace_back(entry->key());
   });
   return keys;
@@ -379,7 +379,7 @@ void Primary::OnLinkUp() {
   SLOW_CHECK(stripe_.mutex().IsHeld());
   grants_.OnLinkUp();
   fetcher_.OnLinkUp();
-  locks_.ForEachHolder([](Batch& batch) { batch.round_ms = 0; });
+  locks_.ForEachHolder([](OperationBatch& batch) { batch.round_ms = 0; });
   ticks_all_ = true;
 }
 
@@ -389,7 +389,7 @@ void Primary::OnGranted(uint32_t vnode, uint64_t actor, const Turn& turn) {
 }
 
 // An operation that is sent again is counted in the queue only once.
-void Primary::TimeSent(Batch& batch, const Turn& turn) {
+void Primary::TimeSent(OperationBatch& batch, const Turn& turn) {
   batch.sent_us = turn.steady_us;
   for (const OperationPtr& operation : batch.operations) {
     const uint64_t arrived_us = std::exchange(operation->arrived_us, 0);

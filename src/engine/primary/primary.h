@@ -154,72 +154,75 @@ class Primary final : private HeldGrants::Owner {
   bool has_unknown() const { return !unknown_.empty(); }
 
  private:
-  using Batch = OperationBatch;
   using State = BatchState;
 
   // --- starting batches, and ticks (primary.cc)
-  void Begin(Batch& batch, const Turn& turn);
-  void Start(Batch& batch, const Turn& turn);
-  static void TakeReplicas(Batch& batch, const Turn& turn);
-  void PassOn(Batch& batch, const Turn& turn);
+  void Begin(OperationBatch& batch, const Turn& turn);
+  void Start(OperationBatch& batch, const Turn& turn);
+  static void TakeReplicas(OperationBatch& batch, const Turn& turn);
+  void PassOn(OperationBatch& batch, const Turn& turn);
   void PassOnWaiting(const Turn& turn);
-  void NeedGrant(Batch& batch, const Turn& turn);
+  void NeedGrant(OperationBatch& batch, const Turn& turn);
   bool WaitsForGrant(uint64_t batch) const override;
   void OnGrantEnded(uint64_t batch, bool granted, const Turn& turn) override;
 
-  void Tick(Batch& batch, const Turn& turn);
+  void Tick(OperationBatch& batch, const Turn& turn);
   // For its operations, and those that wait for their keys.
-  void RenewDeadlines(Batch& batch, const RequestCost& cost, const Turn& turn);
+  void RenewDeadlines(OperationBatch& batch, const RequestCost& cost, const Turn& turn);
   void TickDue(const Turn& turn);
-  void TimeSent(Batch& batch, const Turn& turn);
+  void TimeSent(OperationBatch& batch, const Turn& turn);
 
   // --- batches (primary_batch.cc)
-  void Gather(Batch& batch, const Turn& turn);
+  void Gather(OperationBatch& batch, const Turn& turn);
   // `validated`: a majority had the same records after the batch had begun.
-  void Compute(Batch& batch, bool validated, const Turn& turn);
-  bool RefuseDisplaced(Batch& batch, const Turn& turn);  // true: some were, and the batch has ended
-  bool MayHaveRival(const Batch& batch, const Turn& turn) const;
-  void RewriteFirst(Batch& batch, const Turn& turn);
-  void EndUnchanged(Batch& batch, bool validated, bool has_retry, const Turn& turn);
-  void Requeue(Batch& batch);  // ends it
+  void Compute(OperationBatch& batch, bool validated, const Turn& turn);
+  // True: some were, and the batch has ended.
+  bool RefuseDisplaced(OperationBatch& batch, const Turn& turn);
+  bool MayHaveRival(const OperationBatch& batch, const Turn& turn) const;
+  void RewriteFirst(OperationBatch& batch, const Turn& turn);
+  void EndUnchanged(OperationBatch& batch, bool validated, bool has_retry, const Turn& turn);
+  void Requeue(OperationBatch& batch);  // ends it
 
   // --- writing (primary_write.cc)
-  void Write(Batch& batch, std::vector<Change> changes, const Turn& turn);
-  void Evaluate(Batch& batch, const Turn& turn);
-  void AnswerWritten(Batch& batch, const Turn& turn);
-  void RunAgain(Batch& batch, const Turn& turn);
-  void AwaitReplicas(Batch& batch, const Turn& turn);  // it starts anew with a later tick
-  bool AwaitsFlush(Batch& batch, const Turn& turn);    // true: it starts anew with a later tick
-  void GiveUpWrite(Batch& batch, bool taken);
+  void Write(OperationBatch& batch, std::vector<Change> changes, const Turn& turn);
+  void Evaluate(OperationBatch& batch, const Turn& turn);
+  void AnswerWritten(OperationBatch& batch, const Turn& turn);
+  void RunAgain(OperationBatch& batch, const Turn& turn);
+  // It starts anew with a later tick.
+  void AwaitReplicas(OperationBatch& batch, const Turn& turn);
+  // True: it starts anew with a later tick.
+  bool AwaitsFlush(OperationBatch& batch, const Turn& turn);
+  void GiveUpWrite(OperationBatch& batch, bool taken);
   PendingWrite* WriteAt(const SentFrame& frame, size_t index);  // null: it is over
   void JoinStep(std::string_view key, uint64_t time, Peer from, const Standing& standing,
                 const Turn& turn);
 
   // --- base reads and recovery (primary_base.cc)
-  void NeedBase(Batch& batch, const Turn& turn);
-  void AskOthers(Batch& batch, State state, const Turn& turn);
-  void AskSilent(const Batch& batch, const Turn& turn);
-  bool MayKeepRound(const Batch& batch, const Turn& turn) const;
-  void TickQuestion(Batch& batch, uint64_t over_ms, const Turn& turn);
-  bool AwaitsConclusion(Batch& batch, const Turn& turn);
+  void NeedBase(OperationBatch& batch, const Turn& turn);
+  void AskOthers(OperationBatch& batch, State state, const Turn& turn);
+  void AskSilent(const OperationBatch& batch, const Turn& turn);
+  bool MayKeepRound(const OperationBatch& batch, const Turn& turn) const;
+  void TickQuestion(OperationBatch& batch, uint64_t over_ms, const Turn& turn);
+  bool AwaitsConclusion(OperationBatch& batch, const Turn& turn);
   void ConcludeTold(const std::vector<Guarded>& told, Peer from, const Turn& turn);
-  void OnConcluded(const Batch& batch);
+  void OnConcluded(const OperationBatch& batch);
 
   // --- unguarded writes (primary_unguarded.cc)
-  void StartUnguarded(Batch& batch, const Turn& turn);
+  void StartUnguarded(OperationBatch& batch, const Turn& turn);
   // False: a time is too far ahead, and the batch has ended.
-  bool HearsContext(Batch& batch, const Record& base, const Context& seen, const Turn& turn);
-  void TrySloppyQuorum(Batch& batch, const Turn& turn);
-  UnguardedWrite& BeginUnguarded(Batch& batch, const Turn& turn);
-  void WriteUnguarded(Batch& batch, bool spread, const Turn& turn);
-  void EvaluateUnguarded(Batch& batch, const Turn& turn);
+  bool HearsContext(OperationBatch& batch, const Record& base, const Context& seen,
+                    const Turn& turn);
+  void TrySloppyQuorum(OperationBatch& batch, const Turn& turn);
+  UnguardedWrite& BeginUnguarded(OperationBatch& batch, const Turn& turn);
+  void WriteUnguarded(OperationBatch& batch, bool spread, const Turn& turn);
+  void EvaluateUnguarded(OperationBatch& batch, const Turn& turn);
 
   // --- writes at LOCAL_QUORUM (primary_local.cc)
-  void StartLocal(Batch& batch, const Turn& turn);
-  void WriteLocal(Batch& batch, const Turn& turn);
-  void PassToAllSites(Batch& batch, const Turn& turn);
-  bool MayHoldUpLocal(const Batch& batch, const Turn& turn) const;
-  bool HoldsUpLocal(const Batch& batch, const Turn& turn) const;
+  void StartLocal(OperationBatch& batch, const Turn& turn);
+  void WriteLocal(OperationBatch& batch, const Turn& turn);
+  void PassToAllSites(OperationBatch& batch, const Turn& turn);
+  bool MayHoldUpLocal(const OperationBatch& batch, const Turn& turn) const;
+  bool HoldsUpLocal(const OperationBatch& batch, const Turn& turn) const;
 
   Stripe& stripe_;
   const PrimaryDeps& deps_;
@@ -238,8 +241,9 @@ class Primary final : private HeldGrants::Owner {
   FallbackActors fallback_actors_;
   GroupFetcher fetcher_;
   std::vector<std::weak_ptr<const Operation>> conclusions_;  // that wait or run
-  bool ticks_all_ = false;                                   // everything is due at the next tick
-  uint64_t ticked_view_ = 0;                                 // the version of the last tick's view
+
+  bool ticks_all_ = false;    // everything is due at the next tick
+  uint64_t ticked_view_ = 0;  // the version of the last tick's view
 };
 
 }  // namespace kindred

@@ -17,7 +17,7 @@ constexpr uint64_t kAskedKeysPerMs = 20;
 
 // The first touch of a key under an unbroken grant reads a quorum; from then on our own record is
 // known to be fresh.
-void Primary::NeedBase(Batch& batch, const Turn& turn) {
+void Primary::NeedBase(OperationBatch& batch, const Turn& turn) {
   // A share of an aborted transaction would only hold up the next attempt.
   Operation& first = *batch.operations.front();
   const std::string& decision = first.job.commands->decision;
@@ -37,7 +37,7 @@ void Primary::NeedBase(Batch& batch, const Turn& turn) {
 // A majority's records are enough; but where a read has found that replicas differ, all who can be
 // reached are asked first, because the one that differs may be the one that the majority leaves
 // out.
-void Primary::AskOthers(Batch& batch, State state, const Turn& turn) {
+void Primary::AskOthers(OperationBatch& batch, State state, const Turn& turn) {
   CHECK(state == State::kBase || state == State::kCheck);
   tracker_.BeginRound(batch, state, turn);
   tracker_.ScheduleTick(batch, turn.now_ms + AskAgainMs(batch.asked_again, *turn.view));
@@ -52,7 +52,7 @@ void Primary::AskOthers(Batch& batch, State state, const Turn& turn) {
   AskSilent(batch, turn);
 }
 
-void Primary::AskSilent(const Batch& batch, const Turn& turn) {
+void Primary::AskSilent(const OperationBatch& batch, const Turn& turn) {
   Ask ask;
   ask.id = batch.round;
   if (!batch.operations.front()->is_local) ask.primary = deps_.clock.actor();
@@ -65,7 +65,7 @@ void Primary::AskSilent(const Batch& batch, const Turn& turn) {
 }
 
 // Only if the request is unchanged: a reply must never count for a newer request.
-bool Primary::MayKeepRound(const Batch& batch, const Turn& turn) const {
+bool Primary::MayKeepRound(const OperationBatch& batch, const Turn& turn) const {
   if (batch.round == 0 || Sabotaged(deps_.settings.rules.keep_base_tally) ||
       !batch.base.IsAsking(batch.replicas.Majority()))
     return false;
@@ -80,7 +80,7 @@ bool Primary::MayKeepRound(const Batch& batch, const Turn& turn) const {
 }
 
 // Repeats the read with backoff, because each reply may carry large records.
-void Primary::TickQuestion(Batch& batch, uint64_t over_ms, const Turn& turn) {
+void Primary::TickQuestion(OperationBatch& batch, uint64_t over_ms, const Turn& turn) {
   const uint64_t ask_at_ms = batch.round_ms + AskAgainMs(batch.asked_again, *turn.view) +
                              batch.base.size() * (batch.asked_again + 1) / kAskedKeysPerMs;
   tracker_.ScheduleTick(batch, ask_at_ms);
@@ -99,7 +99,7 @@ void Primary::TickQuestion(Batch& batch, uint64_t over_ms, const Turn& turn) {
 
 void Primary::OnTell(Peer from, Tell tell, const Turn& turn) {
   SLOW_CHECK(stripe_.mutex().IsHeld());
-  Batch* batch = tracker_.OfRound(tell.id, State::kBase);
+  OperationBatch* batch = tracker_.OfRound(tell.id, State::kBase);
   if (batch == nullptr) batch = tracker_.OfRound(tell.id, State::kCheck);
   if (batch == nullptr) return;
   for (const Tell::Item& item : tell.items) {
@@ -123,7 +123,7 @@ void Primary::OnTell(Peer from, Tell tell, const Turn& turn) {
 // finds every group that may be committed, because majorities intersect. Reported groups are not
 // stored here, so the keys stop being fresh. If this batch is itself a recovery, one that includes
 // the new groups replaces it.
-bool Primary::AwaitsConclusion(Batch& batch, const Turn& turn) {
+bool Primary::AwaitsConclusion(OperationBatch& batch, const Turn& turn) {
   if (Sabotaged(deps_.settings.rules.conclude_groups)) return false;
   std::vector<UndecidedGroup> groups = batch.operations.front()->concludes;
   const size_t known = groups.size();
@@ -169,7 +169,7 @@ void Primary::OnGroupTell(GroupTell tell, const Turn& turn) {
   if (UndecidedGroup group = fetcher_.OnTell(std::move(tell), turn))
     turn.out->conclusions.push_back({{std::move(group)}});
   for (const uint64_t number : tracker_.TakeAwaitingGroup()) {
-    Batch* const batch = locks_.Find(number);
+    OperationBatch* const batch = locks_.Find(number);
     if (batch != nullptr && batch->state == State::kBase && batch->lacks_group)
       NeedGrant(*batch, turn);
   }
@@ -178,7 +178,7 @@ void Primary::OnGroupTell(GroupTell tell, const Turn& turn) {
 
 // Each batch that found the group has requested its recovery. One is enough, so the others expire.
 // A batch that still finds the group requests it again.
-void Primary::OnConcluded(const Batch& batch) {
+void Primary::OnConcluded(const OperationBatch& batch) {
   CHECK(batch.write->decided());
   const auto is_concluded = [&](const UndecidedGroup& group) {
     return IsConcluded(*group, batch.write->message().concluded);
@@ -211,7 +211,7 @@ void Primary::Conclude(const OperationPtr& operation, const Turn& turn) {
   conclusions_.push_back(operation);
   const bool is_large = std::ranges::any_of(operation->concludes,
                                             [](const auto& group) { return IsLargeGroup(*group); });
-  for (Batch* batch : locks_.HoldersOf(operation->entries)) {
+  for (OperationBatch* batch : locks_.HoldersOf(operation->entries)) {
     const Operation& first = *batch->operations.front();
     const bool seeks_base = (batch->state == State::kGrant || batch->state == State::kBase) &&
                             first.is_guarded && first.concludes.empty();

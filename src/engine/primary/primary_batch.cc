@@ -40,7 +40,7 @@ bool TellsExpiry(const Operations& operations) {
 }  // namespace
 
 // New operations do not join a requeued batch: they could force it to run again without end.
-void Primary::Gather(Batch& batch, const Turn& turn) {
+void Primary::Gather(OperationBatch& batch, const Turn& turn) {
   CHECK(batch.operations.size() == 1);
   const OperationPtr first = batch.operations.front();
   if (!MayShareRound(*first)) return;
@@ -74,7 +74,7 @@ void Primary::Gather(Batch& batch, const Turn& turn) {
   });
 }
 
-void Primary::Compute(Batch& batch, bool validated, const Turn& turn) {
+void Primary::Compute(OperationBatch& batch, bool validated, const Turn& turn) {
   // Invariant 2: the base was read from a majority, just now or under this uninterrupted grant.
   CHECK(batch.has_asked || grants_.IsFresh(batch.base, batch.vnode) ||
         Excused(deps_.settings.rules.quorum_base));
@@ -131,7 +131,7 @@ void Primary::Compute(Batch& batch, bool validated, const Turn& turn) {
 
 // Whether a minority may hold an undecided write that has given an expired key more time. It would
 // take effect if the write that deletes the key were lost.
-bool Primary::MayHaveRival(const Batch& batch, const Turn& turn) const {
+bool Primary::MayHaveRival(const OperationBatch& batch, const Turn& turn) const {
   if (batch.replicas.size() == 1 || Sabotaged(deps_.settings.rules.expire_decided)) return false;
   for (size_t i = 0; i < batch.base.size(); ++i) {
     const Version* const newest = Newest(batch.base[i]);
@@ -145,7 +145,7 @@ bool Primary::MayHaveRival(const Batch& batch, const Turn& turn) const {
 }
 
 // Confirms the keys, which supersedes every uncommitted write. Then the operations run again.
-void Primary::RewriteFirst(Batch& batch, const Turn& turn) {
+void Primary::RewriteFirst(OperationBatch& batch, const Turn& turn) {
   for (const OperationPtr& operation : batch.operations) {
     operation->is_recorded = false;
     operation->events.clear();
@@ -157,7 +157,7 @@ void Primary::RewriteFirst(Batch& batch, const Turn& turn) {
 
 // The batch may have begun before some of its keys were displaced. No replica would answer a write
 // of those, so the other operations begin anew without them.
-bool Primary::RefuseDisplaced(Batch& batch, const Turn& turn) {
+bool Primary::RefuseDisplaced(OperationBatch& batch, const Turn& turn) {
   const auto is_displaced = [this](const CachedRecord* entry) {
     return deps_.cluster.IsDisplaced(entry->key());
   };
@@ -176,7 +176,8 @@ bool Primary::RefuseDisplaced(Batch& batch, const Turn& turn) {
   return ends;
 }
 
-void Primary::EndUnchanged(Batch& batch, bool validated, bool has_retry, const Turn& turn) {
+void Primary::EndUnchanged(OperationBatch& batch, bool validated, bool has_retry,
+                           const Turn& turn) {
   if (AwaitsFlush(batch, turn)) return;  // other nodes may have flushed what it has read
   // A read-only share is prepared like any other, so that its keys stay locked until the verdict.
   const Operation& first = *batch.operations.front();
@@ -201,9 +202,9 @@ void Primary::EndUnchanged(Batch& batch, bool validated, bool has_retry, const T
 
 void Primary::OnFound(uint64_t number, const CachedRecords& entries, const Turn& turn) {
   SLOW_CHECK(stripe_.mutex().IsHeld());
-  Batch* const found = locks_.Find(number);
+  OperationBatch* const found = locks_.Find(number);
   if (found == nullptr) return;
-  Batch& batch = *found;
+  OperationBatch& batch = *found;
   CHECK(batch.state == State::kAwaitsRecords);
   batch.missed_by.resize(entries.size(), batch.operations.front().get());  // those of a worker
   absl::flat_hash_set<const CachedRecord*> has;  // of the operation at hand
@@ -219,7 +220,7 @@ void Primary::OnFound(uint64_t number, const CachedRecords& entries, const Turn&
 
 // The operations keep their order, and go to the front of every queue. So there is no deadlock, and
 // no command overtakes an earlier one of its connection.
-void Primary::Requeue(Batch& batch) {
+void Primary::Requeue(OperationBatch& batch) {
   for (auto each = batch.operations.rbegin(); each != batch.operations.rend(); ++each) {
     if ((*each)->answered) continue;
     (*each)->has_returned = true;

@@ -16,7 +16,7 @@
 
 namespace kindred {
 
-void Primary::StartLocal(Batch& batch, const Turn& turn) {
+void Primary::StartLocal(OperationBatch& batch, const Turn& turn) {
   const ReplicaSet* const site = turn.view->LocalReplicasOf(batch.vnode);
   if (site == nullptr || !site->Counts(kSelf)) return PassOn(batch, turn);
   batch.replicas = *site;
@@ -29,7 +29,7 @@ void Primary::StartLocal(Batch& batch, const Turn& turn) {
   AskOthers(batch, State::kBase, turn);
 }
 
-void Primary::WriteLocal(Batch& batch, const Turn& turn) {
+void Primary::WriteLocal(OperationBatch& batch, const Turn& turn) {
   if (turn.view->paused() || batch.replicas.epoch() != turn.view->dealt_epoch())
     return AwaitReplicas(batch, turn);
   if (AwaitsFlush(batch, turn) || RefuseDisplaced(batch, turn)) return;
@@ -47,17 +47,17 @@ void Primary::WriteLocal(Batch& batch, const Turn& turn) {
 }
 
 // To ask for a grant here would take it from the vnode's primary.
-void Primary::PassToAllSites(Batch& batch, const Turn& turn) {
+void Primary::PassToAllSites(OperationBatch& batch, const Turn& turn) {
   replier_.Return(*batch.operations.front(), {FailureReason::kNeedsAllSites}, 0, turn);
   tracker_.End(batch);
 }
 
 // Also one on another key, which waits behind a transaction that waits for this batch.
-bool Primary::MayHoldUpLocal(const Batch& batch, const Turn& turn) const {
+bool Primary::MayHoldUpLocal(const OperationBatch& batch, const Turn& turn) const {
   return tracker_.MayHoldUpLocal(turn) && !batch.operations.front()->is_local;
 }
 
-bool Primary::HoldsUpLocal(const Batch& batch, const Turn& turn) const {
+bool Primary::HoldsUpLocal(const OperationBatch& batch, const Turn& turn) const {
   if (!MayHoldUpLocal(batch, turn)) return false;
   return std::ranges::any_of(batch.base.entries(), [this](CachedRecord* entry) {
     return locks_.AnyWaits(entry, [](const Operation& other) { return other.is_local; });

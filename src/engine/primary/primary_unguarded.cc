@@ -6,7 +6,7 @@
 
 namespace kindred {
 
-void Primary::StartUnguarded(Batch& batch, const Turn& turn) {
+void Primary::StartUnguarded(OperationBatch& batch, const Turn& turn) {
   Operation& operation = *batch.operations.front();
   const Record& own = operation.entries.front()->record;
   const Context& seen = operation.job.consistency.context.has_value()
@@ -27,7 +27,7 @@ void Primary::StartUnguarded(Batch& batch, const Turn& turn) {
                       : tracker_.EndWithoutQuorum(batch, Outcome::kRefused, turn);
 }
 
-bool Primary::HearsContext(Batch& batch, const Record& base, const Context& seen,
+bool Primary::HearsContext(OperationBatch& batch, const Record& base, const Context& seen,
                            const Turn& turn) {
   if (deps_.clock.Hear(seen, turn.now_ms) && deps_.clock.HearRecord(base, turn.now_ms)) return true;
   replier_.Reject(*batch.operations.front(),
@@ -36,7 +36,7 @@ bool Primary::HearsContext(Batch& batch, const Record& base, const Context& seen
   return false;
 }
 
-void Primary::TrySloppyQuorum(Batch& batch, const Turn& turn) {
+void Primary::TrySloppyQuorum(OperationBatch& batch, const Turn& turn) {
   const FallbackNodes with = FallbackNodes::Of(*turn.view, batch.vnode, true, deps_.settings.rules);
   // Links come up in a moment if a node has just joined, or this one has just started.
   const bool waits =
@@ -52,7 +52,7 @@ void Primary::TrySloppyQuorum(Batch& batch, const Turn& turn) {
   AwaitReplicas(batch, turn);
 }
 
-UnguardedWrite& Primary::BeginUnguarded(Batch& batch, const Turn& turn) {
+UnguardedWrite& Primary::BeginUnguarded(OperationBatch& batch, const Turn& turn) {
   batch.confirming = false;
   tracker_.BeginRound(batch, State::kUnguarded, turn);
   TimeSent(batch, turn);
@@ -63,7 +63,7 @@ UnguardedWrite& Primary::BeginUnguarded(Batch& batch, const Turn& turn) {
   return *batch.unguarded;
 }
 
-void Primary::WriteUnguarded(Batch& batch, bool spread, const Turn& turn) {
+void Primary::WriteUnguarded(OperationBatch& batch, bool spread, const Turn& turn) {
   if (AwaitsFlush(batch, turn)) return;
   BeginUnguarded(batch, turn).Send(spread, turn);
   EvaluateUnguarded(batch, turn);
@@ -77,14 +77,14 @@ void Primary::OnUnguardedAnswer(Peer from, uint64_t round, bool is_taken, const 
   } else {
     deps_.changes.OnNack(from, place);
   }
-  if (Batch* batch = tracker_.OfRound(round, State::kUnguarded)) {
+  if (OperationBatch* batch = tracker_.OfRound(round, State::kUnguarded)) {
     is_taken ? batch->unguarded->OnAck(from) : batch->unguarded->OnNack(from);
     EvaluateUnguarded(*batch, turn);
   }
   Drain(turn);
 }
 
-void Primary::EvaluateUnguarded(Batch& batch, const Turn& turn) {
+void Primary::EvaluateUnguarded(OperationBatch& batch, const Turn& turn) {
   if (batch.unguarded->needs_guard()) {
     if (batch.operations.front()->is_local) return PassToAllSites(batch, turn);
     tracker_.EndRound(batch);

@@ -21,7 +21,7 @@ bool IsCurrent(const PendingWrite& write) {
 
 }  // namespace
 
-void Primary::Write(Batch& batch, std::vector<Change> changes, const Turn& turn) {
+void Primary::Write(OperationBatch& batch, std::vector<Change> changes, const Turn& turn) {
   CHECK(changes.empty() || changes.size() == batch.base.size());
   // Replicas in the next epoch would ignore the write, and its outcome would be unknown. The
   // stripe's lock ensures that a view that was installed before a call of IsAtRest is seen here.
@@ -75,7 +75,7 @@ void Primary::Write(Batch& batch, std::vector<Change> changes, const Turn& turn)
   Evaluate(batch, turn);
 }
 
-void Primary::Evaluate(Batch& batch, const Turn& turn) {
+void Primary::Evaluate(OperationBatch& batch, const Turn& turn) {
   CHECK(batch.state == State::kWrite);
   switch (batch.write->Evaluate(turn)) {
     case GuardedWrite::Outcome::kOpen:
@@ -112,7 +112,7 @@ void Primary::Evaluate(Batch& batch, const Turn& turn) {
   tracker_.EndWithoutQuorum(batch, Outcome::kUnknown, turn);
 }
 
-void Primary::AnswerWritten(Batch& batch, const Turn& turn) {
+void Primary::AnswerWritten(OperationBatch& batch, const Turn& turn) {
   CHECK(batch.write->tally().Decided());
   if (turn.view->has_sites() && batch.write->is_kept_aside() &&
       !Sabotaged(deps_.settings.rules.site_barrier)) {
@@ -124,14 +124,14 @@ void Primary::AnswerWritten(Batch& batch, const Turn& turn) {
   replier_.AnswerReady(batch.operations, batch.write->tally(), batch.write->sequence(), turn);
 }
 
-void Primary::GiveUpWrite(Batch& batch, bool taken) {
+void Primary::GiveUpWrite(OperationBatch& batch, bool taken) {
   if (batch.state != State::kWrite || batch.write->decided()) return;
   const uint64_t undone = unknown_.Abandon(*batch.write, taken);
   for (const OperationPtr& operation : batch.operations) operation->undone = undone;
 }
 
 // No replica has the write, so its commands can run again on a new base.
-void Primary::RunAgain(Batch& batch, const Turn& turn) {
+void Primary::RunAgain(OperationBatch& batch, const Turn& turn) {
   GiveUpWrite(batch, false);
   tracker_.EndRound(batch);
   batch.DoubtBase(grants_);
@@ -142,12 +142,12 @@ void Primary::RunAgain(Batch& batch, const Turn& turn) {
   AwaitReplicas(batch, turn);
 }
 
-void Primary::AwaitReplicas(Batch& batch, const Turn& turn) {
+void Primary::AwaitReplicas(OperationBatch& batch, const Turn& turn) {
   batch.state = State::kAwaitsReplicas;
   tracker_.ScheduleTick(batch, turn.now_ms);
 }
 
-bool Primary::AwaitsFlush(Batch& batch, const Turn& turn) {
+bool Primary::AwaitsFlush(OperationBatch& batch, const Turn& turn) {
   if (!IsHeldByFlush(deps_.holds, deps_.settings.rules, batch.base.entries())) return false;
   tracker_.EndRound(batch);
   AwaitReplicas(batch, turn);
@@ -215,7 +215,7 @@ bool Primary::OnPartTally(const SentFrame& frame, size_t index, const Turn& turn
 
 void Primary::OnSynced(uint64_t round, const Turn& turn) {
   SLOW_CHECK(stripe_.mutex().IsHeld());
-  if (Batch* batch = tracker_.OfRound(round, State::kWrite); batch != nullptr)
+  if (OperationBatch* batch = tracker_.OfRound(round, State::kWrite); batch != nullptr)
     Evaluate(*batch, turn);
   if (const uint64_t first = RoundOf(index_, kFirstShareRound); round >= first) {
     PendingWrite* const share = writes_.At(static_cast<uint32_t>(EntryIndex(first, round)));
