@@ -20,6 +20,12 @@ def clock_of(server):
     return info(server, "kindred")["clock"]
 
 
+def wait_noticed(cluster, seconds, alive=None):
+    """The limit is for noticing a clock. The repair pass after that takes as long as any other."""
+    cluster.wait_ready(seconds, alive, caught_up=False)
+    cluster.wait_ready(alive=alive)
+
+
 def write_all(server, value):
     """Writes all keys, in one go each; what was refused."""
     with server.client() as client:
@@ -133,7 +139,7 @@ def test_a_node_that_starts_with_a_clock_that_is_ahead_ends_no_key(directory):
         restarted.ahead(150)
         restarted.start().wait_ready()
         for alive in (2, 3):  # all others have to know of one clock before the next one is wrong
-            cluster.wait_ready(5.0, alive=alive)
+            wait_noticed(cluster, 5.0, alive=alive)
             for server in cluster:
                 with server.client() as client:
                     assert client("mget", *KEYS) == [b"v"] * len(KEYS)
@@ -174,7 +180,7 @@ def test_a_node_whose_clock_is_off_says_so_and_stands_aside(directory):
     for ahead in (150, -150):
         cluster[2].ahead(ahead)
         wait_until(lambda: clock_of(cluster[2]) == "off", 2.0, "the node says it")
-        cluster.wait_ready(2.0, alive=2)
+        wait_noticed(cluster, 2.0, alive=2)
         off_ms = int(info(cluster[2], "kindred")["clock_off_ms"])
         assert abs(off_ms - ahead * 1000) < 1000, off_ms
         assert [clock_of(server) for server in cluster] == ["right", "right", "off"]
@@ -186,7 +192,7 @@ def test_a_node_whose_clock_is_off_says_so_and_stands_aside(directory):
         check_writes(cluster, f"off by {ahead}")
 
         cluster[2].ahead(0)
-        cluster.wait_ready(2.0)
+        wait_noticed(cluster, 2.0)
         assert clock_of(cluster[2]) == "right"
         check_writes(cluster, f"right after {ahead}")
     log = cluster[2].log_text()
@@ -207,7 +213,7 @@ def test_no_disk_remembers_a_clock_that_was_wrong(directory):
             getattr(cluster[0], end)()
             cluster[0].ahead(ahead)
             cluster[0].start().wait_ready()
-            cluster.wait_ready(2.0, alive=2 if ahead else 3)
+            wait_noticed(cluster, 2.0, alive=2 if ahead else 3)
             check_writes(cluster, f"{end} {ahead}")
 
 
