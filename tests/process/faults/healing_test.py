@@ -31,7 +31,8 @@ def test_a_node_that_was_away_gets_what_was_written_meanwhile(directory):
     print(f"    {MISSED} missed writes were there {time.monotonic() - begun:.1f} s after its return")
     wait_until(lambda: info(away, "kindred")["vnodes_to_compare"] == "0", 30.0, "all is compared")
     # A key is counted by the node that has mended it, which is most often its primary.
-    assert sum(int(info(server, "kindred")["healed_keys"]) for server in cluster) >= MISSED
+    wait_until(lambda: sum(int(info(server, "kindred")["healed_keys"]) for server in cluster) >= MISSED,
+               what="the last repairs have ended, and are counted")
 
 
 run(globals())
