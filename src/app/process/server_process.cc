@@ -50,7 +50,7 @@ constexpr milliseconds kDrainMax(3000);
 constexpr milliseconds kDrainLookEvery(5);
 // By then the other nodes have heard of the end, and pass no more commands on to this one.
 constexpr milliseconds kStandDown(250);
-// Half the time for which members serve a node that has left (coordinator/coordinator.cc).
+// Half the time for which members serve a node that has left (routing/forward_receiver.cc).
 constexpr milliseconds kRedirectAfterLeaving(5000);
 constexpr uint64_t kLooksRemembered = 256;  // at what is read: about a minute
 constexpr size_t kWorkersMin = 8;           // they mostly wait for the disk

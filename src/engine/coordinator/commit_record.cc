@@ -12,8 +12,10 @@
 #include "request/decision_key.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
+#include "request/settings.h"
 #include "routing/router.h"
 #include "state/dot_clock.h"
+#include "state/stripes.h"
 
 namespace kindred {
 

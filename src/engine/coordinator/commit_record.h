@@ -9,13 +9,27 @@
 #include <span>
 #include <string>
 
-#include "coordinator/coordinator_deps.h"
 #include "request/job.h"
 
 namespace kindred {
 
+class Concluder;
+class DotClock;
+class Router;
+class Stripes;
+struct Settings;
+
 class CommitRecord {
  public:
+  // One for each loop. It outlives the objects that are constructed with it.
+  struct Deps {
+    const Settings& settings;
+    Stripes& stripes;
+    DotClock& clock;
+    Router& router;
+    Concluder& concluder;
+  };
+
   enum class Result : uint8_t {
     kCommitted,
     kAborted,  // by a participant that was in doubt
@@ -26,8 +40,7 @@ class CommitRecord {
   using Then = std::function<void(Result, const Turn&)>;
   using Keys = std::span<const std::string>;  // all record keys of the transaction
 
-  // `deps` outlives it.
-  explicit CommitRecord(const CoordinatorDeps& deps) : deps_(deps) {}
+  explicit CommitRecord(const Deps& deps) : deps_(deps) {}
 
   bool is_open() const { return !key_.empty(); }
   const std::string& key() const { return key_; }
@@ -44,7 +57,7 @@ class CommitRecord {
   void Write(const std::shared_ptr<const Commands>& decide, bool may_stand, const Job& terms,
              const Then& then, const Turn& turn);
 
-  const CoordinatorDeps& deps_;
+  const Deps& deps_;
   std::string key_;
   uint64_t epoch_ = 0;  // the dealt one, when it was opened
 };

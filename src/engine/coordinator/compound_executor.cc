@@ -8,14 +8,16 @@
 #include "absl/functional/function_ref.h"
 #include "base/hash.h"
 #include "coordinator/group_queue.h"
-#include "coordinator/key_discovery.h"
-#include "coordinator/locked_run.h"
-#include "coordinator/query_run.h"
 #include "loop/global_lock.h"
+#include "loop/job_ids.h"
 #include "request/database_holds.h"
 #include "request/locate.h"
+#include "request/settings.h"
 #include "resp/errors.h"
+#include "routing/router.h"
 #include "script/script_call.h"
+#include "script/scripts.h"
+#include "state/dot_clock.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -71,8 +73,7 @@ std::shared_ptr<const Commands> WithCalls(
 
 }  // namespace
 
-CompoundExecutor::CompoundExecutor(const CoordinatorDeps& deps, Job job)
-    : deps_(deps), job_(std::move(job)) {
+CompoundExecutor::CompoundExecutor(const Deps& deps, Job job) : deps_(deps), job_(std::move(job)) {
   needs_->choices.seed = deps.ids.Next() ^ deps.clock.actor();
   needs_->is_long = job_.commands->list.size() > kCommandsOnLoopMax;
 }
@@ -108,7 +109,7 @@ void CompoundExecutor::RunHere(const Turn& turn) {
   group.client_loop = turn.loop;
   group.consistency.strict = true;  // what it reads it writes with a guard
   if (turn.view->is_alone())
-    return std::make_shared<LockedRun>(deps_, std::move(group), turn)->Run(turn);
+    return std::make_shared<LockedRun>(deps_.locked_run, std::move(group), turn)->Run(turn);
   GroupQueue::Locks locks = LocksOf(group, deps_.settings.rules);
   deps_.transactions.Add(std::move(group), std::move(locks), turn);
 }
@@ -156,7 +157,7 @@ void CompoundExecutor::AnswerQueries(bool discovers, const Turn& turn) {
     ExtendDeadline(&self->job_.deadline_ms, then);
     discovers ? self->Discover(then) : self->Run(then);
   };
-  std::make_shared<QueryRun>(deps_, job_, needs_->queries, go_on)->Run(turn);
+  std::make_shared<QueryRun>(deps_.query_run, job_, needs_->queries, go_on)->Run(turn);
 }
 
 void CompoundExecutor::Lock(bool discovers, const Turn& turn) {
@@ -209,7 +210,7 @@ void CompoundExecutor::Discover(const Turn& turn) {
     ExtendDeadline(&self->job_.deadline_ms, then);
     self->Run(then);
   };
-  std::make_shared<KeyDiscovery>(deps_, job_, queries, checks_own, go_on)->Run(turn);
+  std::make_shared<KeyDiscovery>(deps_.key_discovery, job_, queries, checks_own, go_on)->Run(turn);
 }
 
 std::string_view CompoundExecutor::AddKeys(std::span<const MissingInputs::Key> more) {

@@ -24,15 +24,39 @@
 #include <utility>
 #include <vector>
 
-#include "coordinator/coordinator_deps.h"
 #include "coordinator/group_job.h"
+#include "coordinator/key_discovery.h"
+#include "coordinator/locked_run.h"
+#include "coordinator/query_run.h"
 #include "request/job.h"
 
 namespace kindred {
 
+class DotClock;
+class GlobalLock;
+class GroupQueue;
+class JobIds;
+class Router;
+class Scripts;
+struct Settings;
+
 class CompoundExecutor : public std::enable_shared_from_this<CompoundExecutor> {
  public:
-  CompoundExecutor(const CoordinatorDeps& deps, Job job);
+  // One for each loop. It outlives the objects that are constructed with it.
+  struct Deps {
+    const Settings& settings;
+    DotClock& clock;
+    Scripts& scripts;
+    GroupQueue& transactions;
+    JobIds& ids;
+    Router& router;
+    GlobalLock& global_lock;
+    const LockedRun::Deps& locked_run;
+    const QueryRun::Deps& query_run;
+    const KeyDiscovery::Deps& key_discovery;
+  };
+
+  CompoundExecutor(const Deps& deps, Job job);
 
   // See Job.
   void set_is_abandoned(std::function<bool()> is_abandoned) {
@@ -61,7 +85,7 @@ class CompoundExecutor : public std::enable_shared_from_this<CompoundExecutor> {
   void Refuse(std::string_view error, const Turn& turn);
   void End(JobResult&& result, const Turn& turn);
 
-  const CoordinatorDeps& deps_;
+  const Deps& deps_;
   Job job_;
   std::function<bool()> is_abandoned_;
   const std::shared_ptr<ScriptNeeds> needs_ = std::make_shared<ScriptNeeds>();

@@ -7,8 +7,15 @@
 #include "absl/container/flat_hash_set.h"
 #include "primary/worker_run.h"
 #include "request/locate.h"
+#include "request/settings.h"
+#include "routing/own_copy.h"
 #include "script/script_call.h"
 #include "script/script_row.h"
+#include "script/scripts.h"
+#include "state/call_maker.h"
+#include "state/cluster_state.h"
+#include "state/event_feed.h"
+#include "state/stripes.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -31,8 +38,8 @@ std::vector<std::string> FcallOf(const Commands& commands) {
 
 }  // namespace
 
-Computation::Computation(const CoordinatorDeps& deps, std::span<const Job> jobs,
-                         const GroupKeys& keys, const Turn& turn)
+Computation::Computation(const Deps& deps, std::span<const Job> jobs, const GroupKeys& keys,
+                         const Turn& turn)
     : deps_(deps), keys_(keys.all()), view_(deps.cluster.view()), now_ms_(turn.now_ms) {
   for (const Job& each : jobs) {
     JobRun& run = *runs_.emplace_back(std::make_unique<JobRun>());

@@ -18,15 +18,36 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
-#include "coordinator/coordinator_deps.h"
 #include "coordinator/group_job.h"
 #include "loop/waits.h"
 #include "request/shared_drafts.h"
+#include "script/slow_scripts.h"
+#include "state/node_pages.h"
 
 namespace kindred {
 
+class CallMaker;
+class ClusterState;
+class EventFeed;
+class OwnCopy;
+class Scripts;
+class Stripes;
+struct Settings;
+
 class Computation : public std::enable_shared_from_this<Computation> {
  public:
+  // One for each loop. It outlives the objects that are constructed with it.
+  struct Deps {
+    const Settings& settings;
+    Stripes& stripes;
+    ClusterState& cluster;
+    const CallMaker& calls;
+    Scripts& scripts;
+    SlowScripts& slow_scripts;
+    EventFeed& events;
+    OwnCopy& own_copy;
+  };
+
   // How often slow commands begin anew whose keys have changed meanwhile.
   static constexpr uint32_t kTriesMax = 30;
 
@@ -41,8 +62,7 @@ class Computation : public std::enable_shared_from_this<Computation> {
                                                          const std::string& record_key)>;
 
   // `keys` are those of all jobs. Their queries outlive it.
-  Computation(const CoordinatorDeps& deps, std::span<const Job> jobs, const GroupKeys& keys,
-              const Turn& turn);
+  Computation(const Deps& deps, std::span<const Job> jobs, const GroupKeys& keys, const Turn& turn);
 
   // Pages that are kept from run to run of a read, by record key; they outlive it. One that is
   // outdated counts as missed. Those that are found at this node are added.
@@ -103,7 +123,7 @@ class Computation : public std::enable_shared_from_this<Computation> {
                              bool is_locked);
   void TakePages(SharedDrafts& drafts);
 
-  const CoordinatorDeps& deps_;
+  const Deps& deps_;
   const std::shared_ptr<const Commands> keys_;
   const std::shared_ptr<const ClusterView> view_;
   std::vector<std::unique_ptr<JobRun>> runs_;

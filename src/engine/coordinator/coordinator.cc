@@ -5,31 +5,29 @@
 
 #include "base/number.h"
 #include "command/run_command.h"
-#include "coordinator/compound_executor.h"
-#include "coordinator/local_read_run.h"
-#include "coordinator/script_requests.h"
-#include "coordinator/staged_run.h"
 #include "keys/key_families.h"
+#include "loop/job_ids.h"
 #include "loop/use_replies.h"
+#include "loop/use_tracker.h"
+#include "loop/waits.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
+#include "request/settings.h"
 #include "resp/errors.h"
-#include "routing/forward.h"
+#include "routing/frame_router.h"
+#include "routing/key_reader.h"
+#include "routing/own_copy.h"
+#include "routing/read_frames.h"
+#include "routing/router.h"
 #include "routing/split_run.h"
+#include "state/cluster_state.h"
+#include "state/event_feed.h"
 #include "state/stripe_locks.h"
+#include "state/stripes.h"
+#include "store/store.h"
 
 namespace kindred {
 namespace {
-
-// A node that has left answers its clients' last commands within this time, and ends.
-constexpr uint64_t kLeftServedMs = 10'000;
-
-bool IsReadOfOneKey(const Commands& commands) {
-  const bool is_plain = !commands.multi && commands.watches.empty() && commands.decision.empty();
-  if (!is_plain || commands.list.size() != 1 || commands.keys.size() != 1) return false;
-  const RowKind kind = commands.list.front().row->kind;
-  return kind == RowKind::kRead || kind == RowKind::kRecordRead;
-}
 
 // The parts of a write have no order, and others may write between them. So a key that stands
 // twice is deleted once, or keeps only its last value. Each key has `step` arguments.
@@ -45,7 +43,7 @@ std::vector<std::string_view> EachKeyOnce(Args args, size_t step) {
 }
 
 // The reply to the reads of a WATCH, if leases cover all its keys.
-std::optional<JobResult> LeasedRecordsOf(const Commands& commands, const CoordinatorDeps& deps,
+std::optional<JobResult> LeasedRecordsOf(const Commands& commands, const Coordinator::Deps& deps,
                                          const Turn& turn) {
   const auto is_read = [](const Commands::Command& each) { return each.row == &RecordRow(); };
   if (!commands.multi || !commands.watches.empty() ||
@@ -76,7 +74,7 @@ uint64_t KeysChangedBy(std::string_view reply, size_t named) {
 
 }  // namespace
 
-Coordinator::Coordinator(const CoordinatorDeps& deps, uint32_t loop) : deps_(deps) {
+Coordinator::Coordinator(const Deps& deps, uint32_t loop) : deps_(deps) {
   deps_.transactions.Attach(loop, &queued_);
 }
 
@@ -113,11 +111,11 @@ Submitted Coordinator::Submit(const Request& request, std::string* reply, const 
     case Path::kScript:
       return SubmitScript(request, reply, turn);
     case Path::kSite:
-      std::make_shared<LocalReadRun>(deps_, job(), turn)->Run(turn);
+      std::make_shared<LocalReadRun>(deps_.local_read_run, job(), turn)->Run(turn);
       break;
     case Path::kStaged: {
       const Job staged = job();
-      std::make_shared<StagedRun>(deps_, staged.commands, staged)->Begin(turn);
+      std::make_shared<StagedRun>(deps_.staged_run, staged.commands, staged)->Begin(turn);
       break;
     }
     case Path::kNone:
@@ -146,7 +144,7 @@ Job Coordinator::NewJob(const Request& request, uint64_t id, Path path, const Tu
   if (may_split) SplitIfRefused(&job);
   if ((has_many_keys || is_joined) && (row.flags & kFlagWrite) == 0) job.FailAsRead();
   if (path == Path::kSite || path == Path::kStaged) return job;
-  if (MakesCollection(row)) StagedRun::IfTooLarge(deps_, job.commands, &job);
+  if (MakesCollection(row)) StagedRun::IfTooLarge(deps_.staged_run, job.commands, &job);
   job.is_plain = !has_many_keys && row.join == Join::kOneKey;
   if (has_many_keys || row.kind == RowKind::kWrite) job.ExplainNoQuorum(*turn.view);
   if (!as_multi) return job;
@@ -162,7 +160,8 @@ Job Coordinator::NewJob(const Request& request, uint64_t id, Path path, const Tu
 bool Coordinator::MayJoinSegment(const Request& request, const Turn& turn) {
   const Path path = PathOf(request, *turn.view, deps_.cluster.has_left(), deps_.settings.rules);
   return FitsSegment(request, path, *turn.view) &&
-         (request.row->kind != RowKind::kScript || ErrorOfScript(deps_, request, turn).empty());
+         (request.row->kind != RowKind::kScript ||
+          ErrorOfScript(deps_.script_requests, request, turn).empty());
 }
 
 // It may turn out only now that a key has no majority, that the values are too large, or that a
@@ -214,7 +213,7 @@ void Coordinator::RunSplit(Request request, Job::Then then, const Turn& turn) {
 }
 
 void Coordinator::RunTransaction(const Request& request, uint64_t id, Job job, const Turn& turn) {
-  const auto run = std::make_shared<CompoundExecutor>(deps_, std::move(job));
+  const auto run = std::make_shared<CompoundExecutor>(deps_.compound_executor, std::move(job));
   if ((request.row->flags & kFlagBlocking) != 0) {
     const std::weak_ptr<bool> token = clients_[id] = std::make_shared<bool>();
     run->set_is_abandoned([token] { return token.expired(); });
@@ -224,7 +223,7 @@ void Coordinator::RunTransaction(const Request& request, uint64_t id, Job job, c
 
 Submitted Coordinator::SubmitScript(const Request& request, std::string* reply, const Turn& turn) {
   const bool is_script = request.row->kind == RowKind::kScript;
-  const std::string error = is_script ? ErrorOfScript(deps_, request, turn) : "";
+  const std::string error = is_script ? ErrorOfScript(deps_.script_requests, request, turn) : "";
   if (!error.empty()) {
     ReplyWriter(reply, request.protocol).Error(error);
     return {.done = true};
@@ -236,7 +235,7 @@ Submitted Coordinator::SubmitScript(const Request& request, std::string* reply, 
 
 Submitted Coordinator::SubmitCompound(const Request& request, const Turn& turn) {
   const uint64_t id = request.id != 0 ? request.id : deps_.ids.Next();
-  Job job{LocateGroup(deps_, request, id, turn),
+  Job job{LocateGroup(deps_.script_requests, request, id, turn),
           *request.consistency,
           request.deadline_ms,
           request.writer,
@@ -258,10 +257,11 @@ Submitted Coordinator::SubmitCompound(const Request& request, const Turn& turn) 
     const Args args = request.commands.front().args;
     const uint8_t db = request.commands.front().db;
     const std::string_view words[] = {MoveRow().name, args[1], args[1], "db", args[2]};
-    StagedRun::IfTooLarge(
-        deps_, LocateCommand(turn.topology(), {&MoveRow(), words, db}, request.protocol), &job);
+    StagedRun::IfTooLarge(deps_.staged_run,
+                          LocateCommand(turn.topology(), {&MoveRow(), words, db}, request.protocol),
+                          &job);
   }
-  const auto run = std::make_shared<CompoundExecutor>(deps_, std::move(job));
+  const auto run = std::make_shared<CompoundExecutor>(deps_.compound_executor, std::move(job));
   run->set_no_wait(request.no_wait);
   run->Run(turn);
   return {.id = id};
@@ -279,99 +279,11 @@ Job::Then Coordinator::ReplyToClient(uint64_t id) {
   };
 }
 
-// Of two nodes that go by different topologies one may have been restarted before the cluster that
-// it had joined was on its disk: it is no member yet, and has none of the keys.
-void Coordinator::OnForward(Peer from, LinkId link, const Forward& forward,
-                            std::optional<uint64_t> relay_to, const Turn& turn) {
-  deps_.frames.RunFrames(turn);
-  Job::Then answer = deps_.replies.To({from, link, forward.id});
-  if (!Serves(from, turn)) {
-    answer({.outcome = Outcome::kNotHere, .failure = {.epoch = turn.view->dealt_epoch()}}, turn);
-    return deps_.timings.Probe(from, turn);
-  }
-  std::optional<Job> job = JobOf(forward, deps_.commands, turn.topology(), turn.now_ms);
-  // What this node names from now on is later than when the commands were sent.
-  const uint64_t sent = std::max(forward.once.sent, forward.attempt.since);
-  const bool is_understood = job.has_value() &&
-                             turn.view->CommonVnode(job->commands->keys).has_value() &&
-                             (sent == 0 || Sabotaged(deps_.settings.rules.hear_requests) ||
-                              deps_.clock.Hear(sent, turn.now_ms));
-  if (!is_understood) {
-    constexpr std::string_view kError =
-        "ERR the forwarded command is not understood, or its time is too far ahead; nothing was "
-        "done";
-    return answer(JobResult::Rejected(kError), turn);
-  }
-  job->then = std::move(answer);
-  job->sender = from;
-  if (relay_to.has_value()) return Relay(*std::move(job), *relay_to, turn);
-  RunForPeer(*std::move(job), turn);
-}
+void Coordinator::OnTick(const Turn& turn) { deps_.transactions.OnTick(turn); }
 
-// If the frame is not taken, each of its commands gets the answer that it would get by itself.
-void Coordinator::OnForwardFrame(Peer from, LinkId link, const ForwardFrame& frame,
-                                 const Turn& turn) {
-  if (RoomNow(deps_.eviction, deps_.stripes) != Eviction::Room::kNone) room_wait_.Reset();
-  if (Serves(from, turn) && deps_.frames.OnFrame(from, link, frame, turn)) return;
-  for (const Message& each : Unframe(frame))
-    OnForward(from, link, each.Get<Forward>(), std::nullopt, turn);
-}
-
-void Coordinator::RunForPeer(Job job, const Turn& turn) {
-  if (for_room_.empty() && !WaitsForRoom(job, turn)) return RunForward(std::move(job), turn);
-  for_room_.push_back(std::move(job));
-}
-
-void Coordinator::Relay(Job job, uint64_t to, const Turn& turn) {
-  const std::optional<Peer> peer = turn.view->PeerNumbered(to);
-  if (peer.value_or(kSelf) != kSelf) return deps_.router.RelayForPeer(std::move(job), *peer, turn);
-  // Each node takes some time off, so that a read cannot go round for ever.
-  job.deadline_ms -= deps_.settings.request_timeout_ms / 10;
-  const bool may_read =
-      peer.has_value() && IsReadOfOneKey(*job.commands) && job.deadline_ms > turn.now_ms;
-  if (!may_read) return job.then({Outcome::kNotHere}, turn);
-  if (job.consistency.write.IsLocalQuorum()) {
-    job.consistency.read = job.consistency.write;
-    job.is_plain = true;
-  }
-  deps_.reader.Read(std::move(job), turn);
-}
-
-bool Coordinator::WaitsForRoom(const Job& job, const Turn& turn) {
-  if (!job.commands->AddsData() && !job.commands->HasScripts()) return false;
-  if (RoomNow(deps_.eviction, deps_.stripes) == Eviction::Room::kNone) {
-    return room_wait_.Waits(deps_.eviction, deps_.stripes, /*is_alone=*/false, turn.now_ms);
-  }
-  room_wait_.Reset();
-  return false;
-}
-
-void Coordinator::RunForward(Job job, const Turn& turn) {
-  if (room_wait_.has_refused() && job.commands->AddsData()) {
-    return job.then(JobResult::Rejected(kOutOfMemory), turn);
-  }
-  deps_.router.RunForPeer(std::move(job), turn);
-}
-
-bool Coordinator::Serves(Peer peer, const Turn& turn) const {
-  // A node that has just started may have a wrong clock, and would take keys for expired.
-  if (!deps_.clock.knows_time() && !Sabotaged(deps_.settings.rules.share_time)) return false;
-  if (turn.view->IsMember(peer)) return true;
-  const auto found = leaving_ms_.find(peer);
-  return found != leaving_ms_.end() && turn.now_ms < found->second + kLeftServedMs;
-}
-
-void Coordinator::OnTick(const Turn& turn) {
-  deps_.transactions.OnTick(turn);
-  for (; !for_room_.empty() && !WaitsForRoom(for_room_.front(), turn); for_room_.pop_front()) {
-    RunForward(std::move(for_room_.front()), turn);
-  }
-  if (turn.view->topology().is_moving()) {
-    const auto& nodes = turn.view->topology().nodes();
-    for (size_t i = 0; i < nodes.size(); ++i) {
-      if (nodes[i].is_leaving) leaving_ms_[turn.view->PeerOfNode(i)] = turn.now_ms;
-    }
-  }
+size_t Coordinator::client_requests() const {
+  return clients_.size() + abandoned_.size() + deps_.frames.client_requests() +
+         deps_.read_frames.client_requests();
 }
 
 void Coordinator::Abandon(uint64_t id) {

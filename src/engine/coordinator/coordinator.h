@@ -6,26 +6,64 @@
 #define KINDRED_COORDINATOR_COORDINATOR_H_
 
 #include <cstdint>
-#include <deque>
 #include <memory>
 #include <string>
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
-#include "coordinator/coordinator_deps.h"
+#include "coordinator/compound_executor.h"
 #include "coordinator/group_queue.h"
+#include "coordinator/local_read_run.h"
 #include "coordinator/path.h"
+#include "coordinator/script_requests.h"
+#include "coordinator/staged_run.h"
 #include "coordinator/transaction_starter.h"
 #include "request/job.h"
 #include "request/request.h"
-#include "state/room.h"
 
 namespace kindred {
 
+class ClusterState;
+class EventFeed;
+class FrameRouter;
+class JobIds;
+class KeyReader;
+class OwnCopy;
+class ReadFrames;
+class Router;
+class Store;
+class Stripes;
+class UseTracker;
+class Waits;
+struct Settings;
+
 class Coordinator {
  public:
-  Coordinator(const CoordinatorDeps& deps, uint32_t loop);
+  // All of them outlive it.
+  struct Deps {
+    const Settings& settings;
+    Store& store;
+    Stripes& stripes;
+    ClusterState& cluster;
+    EventFeed& events;
+    GroupQueue& transactions;
+    JobIds& ids;
+    Waits& waits;
+    OwnCopy& own_copy;
+    Router& router;
+    FrameRouter& frames;
+    KeyReader& reader;
+    ReadFrames& read_frames;
+    UseTracker& uses;
+    const ScriptRequestDeps& script_requests;
+    const TransactionStarter::Deps& transaction_starter;
+    const CompoundExecutor::Deps& compound_executor;
+    const LocalReadRun::Deps& local_read_run;
+    const StagedRun::Deps& staged_run;
+  };
+
+  Coordinator(const Deps& deps, uint32_t loop);
 
   // See Node::Submit; the command is on keys.
   Submitted Submit(const Request& request, std::string* reply, const Turn& turn);
@@ -34,19 +72,9 @@ class Coordinator {
   // See Node::MayJoinSegment.
   bool MayJoinSegment(const Request& request, const Turn& turn);
   // Also those whose clients have gone, as they may still write.
-  size_t client_requests() const {
-    return clients_.size() + abandoned_.size() + deps_.frames.client_requests() +
-           deps_.read_frames.client_requests();
-  }
+  size_t client_requests() const;
   void Abandon(uint64_t id);
 
-  // `relay_to`: the member that is to run it in place of this node, by its NumberOfNode.
-  void OnForward(Peer from, LinkId link, const Forward& forward, std::optional<uint64_t> relay_to,
-                 const Turn& turn);
-
-  void OnForwardFrame(Peer from, LinkId link, const ForwardFrame& frame, const Turn& turn);
-  // When there is room for it under maxmemory.
-  void RunForPeer(Job job, const Turn& turn);
   void OnTick(const Turn& turn);
   bool WantsEndTurn() const { return starter_.WantsEndTurn(); }
   void EndTurn(const Turn& turn) { starter_.EndTurn(turn); }
@@ -58,23 +86,15 @@ class Coordinator {
   void SplitIfRefused(Job* job);
   void RunTransaction(const Request& request, uint64_t id, Job job, const Turn& turn);
   Job::Then ReplyToClient(uint64_t id);
-  void Relay(Job job, uint64_t to, const Turn& turn);
-  bool WaitsForRoom(const Job& job, const Turn& turn);
-  void RunForward(Job job, const Turn& turn);
-  bool Serves(Peer peer, const Turn& turn) const;
 
-  const CoordinatorDeps deps_;
+  const Deps deps_;
 
-  TransactionStarter starter_{deps_};
+  TransactionStarter starter_{deps_.transaction_starter};
   GroupQueue::OfLoop queued_{
       [this](std::vector<Job> jobs, const Turn& turn) { starter_.Start(std::move(jobs), turn); }};
-  RoomWait room_wait_;
-  // A peer's write that waits for room under maxmemory, and those behind it, in their order.
-  std::deque<Job> for_room_;
   // Requests whose replies are waited for. A blocking one has a token, which other loops can watch.
   absl::flat_hash_map<uint64_t, std::shared_ptr<bool>> clients_;
-  absl::flat_hash_set<uint64_t> abandoned_;         // requests that still run
-  absl::flat_hash_map<Peer, uint64_t> leaving_ms_;  // when a member was last seen to be leaving
+  absl::flat_hash_set<uint64_t> abandoned_;  // requests that still run
 };
 
 }  // namespace kindred

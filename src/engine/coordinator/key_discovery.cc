@@ -5,16 +5,22 @@
 
 #include "base/bytes.h"
 #include "command/run_command.h"
-#include "coordinator/query_run.h"
+#include "loop/waits.h"
 #include "request/locate.h"
 #include "resp/errors.h"
+#include "script/scripts.h"
+#include "state/call_maker.h"
+#include "state/cluster_state.h"
+#include "state/flush_watermarks.h"
+#include "state/stripes.h"
 #include "store/header.h"
 #include "store/keys.h"
+#include "store/store.h"
 
 namespace kindred {
 
-KeyDiscovery::KeyDiscovery(const CoordinatorDeps& deps, const Job& job,
-                           std::shared_ptr<ScriptQueries> queries, bool checks_own, Then then)
+KeyDiscovery::KeyDiscovery(const Deps& deps, const Job& job, std::shared_ptr<ScriptQueries> queries,
+                           bool checks_own, Then then)
     : deps_(deps),
       job_(job.Part(job.commands, nullptr)),
       queries_(std::move(queries)),
@@ -109,7 +115,7 @@ void KeyDiscovery::OnDryRun(const Turn& turn) {
   const auto go_on = [self = shared_from_this()](JobResult&& result, const Turn& then) {
     result.failure ? self->End(std::move(result), then) : self->ReadUnchecked(then);
   };
-  std::make_shared<QueryRun>(deps_, job_, queries_, go_on)->Run(turn);
+  std::make_shared<QueryRun>(deps_.query_run, job_, queries_, go_on)->Run(turn);
 }
 
 void KeyDiscovery::ReadUnchecked(const Turn& turn) {
@@ -119,7 +125,7 @@ void KeyDiscovery::ReadUnchecked(const Turn& turn) {
   const auto hear = [self = shared_from_this()](FetchedRecords&& fetched, const Turn& then) {
     self->OnRead(std::move(fetched), then);
   };
-  FetchRecords(deps_, job_, fetch, hear, turn);
+  FetchRecords(deps_.record_fetch, job_, fetch, hear, turn);
 }
 
 void KeyDiscovery::OnRead(FetchedRecords&& fetched, const Turn& turn) {

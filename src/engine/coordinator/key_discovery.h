@@ -21,23 +21,44 @@
 #include <vector>
 
 #include "absl/container/node_hash_map.h"
-#include "coordinator/coordinator_deps.h"
+#include "coordinator/query_run.h"
 #include "coordinator/record_fetch.h"
 #include "request/job.h"
-#include "routing/router.h"
 #include "script/script_context.h"
 #include "script/slow_scripts.h"
 
 namespace kindred {
 
+class CallMaker;
+class ClusterState;
+class FlushWatermarks;
+class Scripts;
+class Store;
+class Stripes;
+class Waits;
+
 class KeyDiscovery : public std::enable_shared_from_this<KeyDiscovery> {
  public:
+  // One for each loop. It outlives the objects that are constructed with it.
+  struct Deps {
+    Store& store;
+    Stripes& stripes;
+    ClusterState& cluster;
+    FlushWatermarks& flushes;
+    const CallMaker& calls;
+    Scripts& scripts;
+    SlowScripts& slow_scripts;
+    Waits& waits;
+    const RecordFetch::Deps& record_fetch;
+    const QueryRun::Deps& query_run;
+  };
+
   // Unless `result` is a refusal, `missing_inputs` has the keys that each script lacks.
   using Then = std::function<void(JobResult&& result, std::vector<MissingInputs> missing_inputs,
                                   const Turn&)>;
 
   // `checks_own`: the own copy may be out of date, so its keys are read from their primaries, too.
-  KeyDiscovery(const CoordinatorDeps& deps, const Job& job, std::shared_ptr<ScriptQueries> queries,
+  KeyDiscovery(const Deps& deps, const Job& job, std::shared_ptr<ScriptQueries> queries,
                bool checks_own, Then then);
 
   void Run(const Turn& turn);
@@ -53,7 +74,7 @@ class KeyDiscovery : public std::enable_shared_from_this<KeyDiscovery> {
   void OnRead(FetchedRecords&& fetched, const Turn& turn);
   void End(JobResult&& result, const Turn& turn);
 
-  const CoordinatorDeps& deps_;
+  const Deps& deps_;
   Job job_;
   const std::shared_ptr<ScriptQueries> queries_;
   const bool checks_own_;

@@ -5,9 +5,10 @@
 #include <utility>
 
 #include "base/check.h"
-#include "coordinator/compound_executor.h"
+#include "loop/waits.h"
 #include "replica/stored_entries.h"
 #include "request/locate.h"
+#include "state/event_feed.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -17,7 +18,7 @@ constexpr uint32_t kLocalTriesMax = 16;
 
 }  // namespace
 
-LocalReadRun::LocalReadRun(const CoordinatorDeps& deps, Job job, const Turn& turn)
+LocalReadRun::LocalReadRun(const Deps& deps, Job job, const Turn& turn)
     : deps_(deps),
       job_(WithNeeds(std::move(job), std::make_shared<ScriptNeeds>())),
       keys_({&job_, 1}, turn.topology()) {
@@ -41,7 +42,7 @@ void LocalReadRun::Read(std::vector<std::string> record_keys, const Turn& turn) 
                         FetchedRecords&& fetched, const Turn& then) {
     self->OnRead(keys, std::move(fetched), then);
   };
-  FetchRecords(deps_, job_, fetch, hear, turn);
+  FetchRecords(deps_.record_fetch, job_, fetch, hear, turn);
 }
 
 void LocalReadRun::OnRead(std::span<const std::string> record_keys, FetchedRecords&& fetched,
@@ -61,7 +62,8 @@ void LocalReadRun::OnRead(std::span<const std::string> record_keys, FetchedRecor
 void LocalReadRun::Compute(const Turn& turn) {
   std::vector<Record> roots;
   for (const std::string& key : keys_.record_keys()) roots.push_back(records_.at(key));
-  const auto computation = std::make_shared<Computation>(deps_, std::span(&job_, 1), keys_, turn);
+  const auto computation =
+      std::make_shared<Computation>(deps_.computation, std::span(&job_, 1), keys_, turn);
   computation->set_page_copies(&records_);
   const auto go_on = [self = shared_from_this(), computation](const Turn& then) {
     self->OnComputed(*computation, then);
@@ -91,7 +93,7 @@ void LocalReadRun::OnComputed(Computation& computation, const Turn& turn) {
 // The other collections stay as they were read, or all would have to be quiet at the same time.
 void LocalReadRun::ReadOwnersAgain(const std::vector<MissingInputs::Key>& pages, const Turn& turn) {
   if (++tries_ == kLocalTriesMax)
-    return std::make_shared<CompoundExecutor>(deps_, std::move(job_))->Run(turn);
+    return std::make_shared<CompoundExecutor>(deps_.compound_executor, std::move(job_))->Run(turn);
   std::set<std::string> owners;
   for (const MissingInputs::Key& page : pages) {
     std::string key;

@@ -19,17 +19,29 @@
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
+#include "coordinator/compound_executor.h"
 #include "coordinator/computation.h"
-#include "coordinator/coordinator_deps.h"
 #include "coordinator/group_job.h"
 #include "coordinator/record_fetch.h"
 
 namespace kindred {
 
+class EventFeed;
+class Waits;
+
 class LocalReadRun : public std::enable_shared_from_this<LocalReadRun> {
  public:
+  // One for each loop. It outlives the objects that are constructed with it.
+  struct Deps {
+    EventFeed& events;
+    Waits& waits;
+    const RecordFetch::Deps& record_fetch;
+    const Computation::Deps& computation;
+    const CompoundExecutor::Deps& compound_executor;
+  };
+
   // REQUIRES: the job is one kManyKeys command without kFlagWrite.
-  LocalReadRun(const CoordinatorDeps& deps, Job job, const Turn& turn);
+  LocalReadRun(const Deps& deps, Job job, const Turn& turn);
 
   void Run(const Turn& turn);
 
@@ -40,7 +52,7 @@ class LocalReadRun : public std::enable_shared_from_this<LocalReadRun> {
   void OnComputed(Computation& computation, const Turn& turn);
   void ReadOwnersAgain(const std::vector<MissingInputs::Key>& pages, const Turn& turn);
 
-  const CoordinatorDeps& deps_;
+  const Deps& deps_;
   Job job_;
   const GroupKeys keys_;
   Computation::PageCopies records_;               // of the keys, too

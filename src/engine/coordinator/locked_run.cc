@@ -4,13 +4,22 @@
 #include <utility>
 
 #include "base/check.h"
+#include "loop/record_loader.h"
+#include "loop/waits.h"
 #include "primary/replier.h"
 #include "resp/errors.h"
+#include "routing/router.h"
+#include "state/cluster_state.h"
+#include "state/disk_health.h"
+#include "state/dot_clock.h"
+#include "state/event_feed.h"
+#include "state/stripes.h"
+#include "state/timeout_extension.h"
 #include "store/keys.h"
 
 namespace kindred {
 
-LockedRun::LockedRun(const CoordinatorDeps& deps, Job group, const Turn& turn)
+LockedRun::LockedRun(const Deps& deps, Job group, const Turn& turn)
     : deps_(deps), job_(std::move(group)), keys_({&job_, 1}, turn.topology()) {}
 
 void LockedRun::Run(const Turn& turn) {
@@ -64,7 +73,7 @@ std::optional<JobResult> LockedRun::RunLocked(const Turn& turn) {
 bool LockedRun::AddChangedPages(StripeLocks::Indexes* stripes, const Turn& turn) {
   const std::optional<HeldRecords> held = TakeAll(*stripes);
   if (!held.has_value()) return false;
-  Computation trial(deps_, std::span(&job_, 1), keys_, turn);
+  Computation trial(deps_.computation, std::span(&job_, 1), keys_, turn);
   trial.Run(held->entries());
   const MissingInputs& missing_inputs = trial.missing_inputs(0);
   const auto is_page = [](const MissingInputs::Key& key) { return IsPageDb(key.db); };
@@ -113,7 +122,7 @@ bool LockedRun::Compute(const CachedRecords& entries, const Turn& turn) {
     if (has_only_read || std::ranges::equal(entries, seen_, {}, &CachedRecord::record)) return true;
     job_.needs->stays_locked = true;
   }
-  computation_ = std::make_shared<Computation>(deps_, std::span(&job_, 1), keys_, turn);
+  computation_ = std::make_shared<Computation>(deps_.computation, std::span(&job_, 1), keys_, turn);
   computation_->Run(entries);
   return !computation_->has_met_long();
 }
@@ -125,7 +134,7 @@ void LockedRun::ComputeOnWorker(const CachedRecords& entries, const Turn& turn) 
     ExtendDeadline(&self->job_.deadline_ms, then);
     self->Run(then);
   };
-  computation_ = std::make_shared<Computation>(deps_, std::span(&job_, 1), keys_, turn);
+  computation_ = std::make_shared<Computation>(deps_.computation, std::span(&job_, 1), keys_, turn);
   computation_->RunOnWorker(seen_, deps_.waits, go_on, turn);
 }
 

@@ -16,15 +16,38 @@
 
 #include "cache/awaited_keys.h"
 #include "coordinator/computation.h"
-#include "coordinator/coordinator_deps.h"
 #include "loop/held_records.h"
 #include "state/stripe_locks.h"
 
 namespace kindred {
 
+class ClusterState;
+class DiskHealth;
+class DotClock;
+class EventFeed;
+class RecordLoader;
+class Router;
+class Stripes;
+class TimeoutExtension;
+class Waits;
+
 class LockedRun : public std::enable_shared_from_this<LockedRun> {
  public:
-  LockedRun(const CoordinatorDeps& deps, Job group, const Turn& turn);
+  // One for each loop. It outlives the objects that are constructed with it.
+  struct Deps {
+    Stripes& stripes;
+    DotClock& clock;
+    ClusterState& cluster;
+    const DiskHealth& disk;
+    const TimeoutExtension& timeout_extension;
+    EventFeed& events;
+    Waits& waits;
+    RecordLoader& loader;
+    Router& router;
+    const Computation::Deps& computation;
+  };
+
+  LockedRun(const Deps& deps, Job group, const Turn& turn);
 
   void Run(const Turn& turn);
 
@@ -42,7 +65,7 @@ class LockedRun : public std::enable_shared_from_this<LockedRun> {
   void Await(Awaits what);
   void OnTick(const Turn& turn);
 
-  const CoordinatorDeps& deps_;
+  const Deps& deps_;
   Job job_;
   GroupKeys keys_;
   Awaits awaits_ = Awaits::kNothing;

@@ -5,6 +5,9 @@
 #include <vector>
 
 #include "base/number.h"
+#include "command/table.h"
+#include "coordinator/keyspace.h"
+#include "loop/loop_view.h"
 #include "script/script_context.h"
 
 namespace kindred {
@@ -15,8 +18,8 @@ constexpr uint64_t kListingPageMax = 4000;  // and by one SCAN
 
 }  // namespace
 
-QueryRun::QueryRun(const CoordinatorDeps& deps, const Job& job,
-                   std::shared_ptr<ScriptQueries> queries, Then then)
+QueryRun::QueryRun(const Deps& deps, const Job& job, std::shared_ptr<ScriptQueries> queries,
+                   Then then)
     : deps_(deps),
       consistency_(job.consistency),
       caller_(job.caller),

@@ -14,20 +14,29 @@
 #include <string>
 #include <string_view>
 
-#include "coordinator/coordinator_deps.h"
 #include "request/job.h"
 #include "script/script_queries.h"
 
 namespace kindred {
 
+class CommandTable;
+class Keyspace;
+class LoopView;
+
 class QueryRun : public std::enable_shared_from_this<QueryRun> {
  public:
+  // One for each loop. It outlives the objects that are constructed with it.
+  struct Deps {
+    const CommandTable& commands;
+    LoopView& view;
+    Keyspace& keyspace;
+  };
+
   // Gets a refusal, or else an empty result: all queries are answered.
   using Then = Job::Then;
 
   // `job` is that of the script.
-  QueryRun(const CoordinatorDeps& deps, const Job& job, std::shared_ptr<ScriptQueries> queries,
-           Then then);
+  QueryRun(const Deps& deps, const Job& job, std::shared_ptr<ScriptQueries> queries, Then then);
 
   // May end at once.
   void Run(const Turn& turn);
@@ -44,7 +53,7 @@ class QueryRun : public std::enable_shared_from_this<QueryRun> {
   void RunCommand(const Turn& turn);
   void OnCommand(const ReplyNode& reply, std::string_view bytes, const Turn& turn);
 
-  const CoordinatorDeps& deps_;
+  const Deps& deps_;
   const Consistency consistency_;
   const std::shared_ptr<const ScriptCaller> caller_;
   const std::shared_ptr<ScriptQueries> queries_;

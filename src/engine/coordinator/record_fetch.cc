@@ -5,11 +5,14 @@
 #include <numeric>
 #include <utility>
 
+#include "request/settings.h"
+#include "routing/key_reader.h"
 #include "routing/part_sender.h"
+#include "routing/router.h"
 
 namespace kindred {
 
-void FetchRecords(const CoordinatorDeps& deps, const Job& whole, RecordFetch fetch,
+void FetchRecords(const RecordFetch::Deps& deps, const Job& whole, RecordFetch fetch,
                   std::function<void(FetchedRecords&&, const Turn&)> then, const Turn& turn) {
   const size_t count = fetch.record_keys.size();
   const auto all = std::make_shared<Commands>();

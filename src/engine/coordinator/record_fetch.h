@@ -14,13 +14,22 @@
 #include <string>
 #include <vector>
 
-#include "coordinator/coordinator_deps.h"
 #include "request/job.h"
 #include "request/time_limit.h"
 
 namespace kindred {
 
+class KeyReader;
+class Router;
+struct Settings;
+
 struct RecordFetch {
+  struct Deps {
+    const Settings& settings;
+    Router& router;
+    KeyReader& reader;
+  };
+
   std::vector<std::string> record_keys;  // each once
   bool in_site = false;       // from a majority of this site, and not from the keys' primaries
   bool when_durable = false;  // see RouteOptions
@@ -37,7 +46,7 @@ struct FetchedRecords {
 };
 
 // Reads on the terms of `whole`, and calls `then` once, maybe at once. `deps` outlives it.
-void FetchRecords(const CoordinatorDeps& deps, const Job& whole, RecordFetch fetch,
+void FetchRecords(const RecordFetch::Deps& deps, const Job& whole, RecordFetch fetch,
                   std::function<void(FetchedRecords&&, const Turn&)> then, const Turn& turn);
 
 }  // namespace kindred

@@ -6,13 +6,20 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "command/table.h"
 #include "request/locate.h"
 #include "resp/errors.h"
 #include "script/eval_commands.h"
 #include "script/script_call.h"
 #include "script/script_row.h"
+#include "script/scripts.h"
 #include "sort/sort_options.h"
+#include "state/cluster_time.h"
+#include "state/dot_clock.h"
+#include "state/eviction.h"
+#include "state/min_replicas.h"
 #include "state/room.h"
+#include "state/stripes.h"
 
 namespace kindred {
 namespace {
@@ -37,8 +44,8 @@ std::string_view TextOf(const CommandRow& row, Args args) {
   return IsEval(row) ? args[1] : ScriptOf(row);
 }
 
-std::string ErrorOfFlags(const CoordinatorDeps& deps, const Request& request, const Script& script,
-                         const Turn& turn) {
+std::string ErrorOfFlags(const ScriptRequestDeps& deps, const Request& request,
+                         const Script& script, const Turn& turn) {
   const bool may_write = script.has_flags && !script.no_writes;
   if (may_write && !script.allow_oom &&
       RoomNow(deps.eviction, deps.stripes) == Eviction::Room::kNone) {
@@ -61,7 +68,7 @@ struct OwnedCall {
   std::unique_ptr<ScriptWords> words;
 };
 
-OwnedCall CallOfScript(const CoordinatorDeps& deps, const Request::Command& command,
+OwnedCall CallOfScript(const ScriptRequestDeps& deps, const Request::Command& command,
                        const Request& request, uint64_t id, const Turn& turn) {
   const Args args = command.args;
   OwnedCall owned;
@@ -95,7 +102,7 @@ bool NeedsScript(const CommandRow& row, Args args) {
   return (row.name == "sort" || row.name == "sort_ro") && SortReadsOtherKeys(args);
 }
 
-std::string ErrorOfScript(const CoordinatorDeps& deps, const Request& request, const Turn& turn) {
+std::string ErrorOfScript(const ScriptRequestDeps& deps, const Request& request, const Turn& turn) {
   Scripts& scripts = deps.scripts;
   std::string error;
   std::shared_ptr<const Script> script;
@@ -118,7 +125,7 @@ std::string ErrorOfScript(const CoordinatorDeps& deps, const Request& request, c
   return script == nullptr ? error : ErrorOfFlags(deps, request, *script, turn);
 }
 
-std::shared_ptr<const Commands> LocateGroup(const CoordinatorDeps& deps, const Request& request,
+std::shared_ptr<const Commands> LocateGroup(const ScriptRequestDeps& deps, const Request& request,
                                             uint64_t id, const Turn& turn) {
   std::vector<Request::Command> commands = request.commands;
   std::deque<OwnedCall> calls;

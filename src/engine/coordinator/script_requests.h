@@ -7,21 +7,38 @@
 #include <memory>
 #include <string>
 
-#include "coordinator/coordinator_deps.h"
 #include "request/operation.h"
 #include "request/request.h"
 
 namespace kindred {
 
+class ClusterTime;
+class CommandTable;
+class DotClock;
+class Eviction;
+class MinReplicas;
+class Scripts;
+class Stripes;
+
+struct ScriptRequestDeps {
+  const CommandTable& commands;
+  Stripes& stripes;
+  DotClock& clock;
+  const ClusterTime& time;
+  Eviction& eviction;
+  const MinReplicas& min_replicas;
+  Scripts& scripts;
+};
+
 // It reads keys that it does not name, which only a script can find: SORT with BY or GET.
 bool NeedsScript(const CommandRow& row, Args args);
 
 // What is wrong with a script that comes by itself; empty: nothing. A new one is known afterwards.
-std::string ErrorOfScript(const CoordinatorDeps& deps, const Request& request, const Turn& turn);
+std::string ErrorOfScript(const ScriptRequestDeps& deps, const Request& request, const Turn& turn);
 
 // `id`: of the request, by which its scripts have other random numbers than all others.
 // REQUIRES: the arguments have passed their rows' checks.
-std::shared_ptr<const Commands> LocateGroup(const CoordinatorDeps& deps, const Request& request,
+std::shared_ptr<const Commands> LocateGroup(const ScriptRequestDeps& deps, const Request& request,
                                             uint64_t id, const Turn& turn);
 
 }  // namespace kindred

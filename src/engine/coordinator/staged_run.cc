@@ -6,12 +6,20 @@
 #include <utility>
 
 #include "causal/collection_head.h"
-#include "coordinator/compound_executor.h"
+#include "loop/waits.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
+#include "request/settings.h"
 #include "request/shared_drafts.h"
 #include "request/staged_trees.h"
 #include "resp/errors.h"
+#include "routing/router.h"
+#include "state/call_maker.h"
+#include "state/cluster_state.h"
+#include "state/dot_clock.h"
+#include "state/event_feed.h"
+#include "state/flush_watermarks.h"
+#include "state/info_counters.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -32,8 +40,7 @@ std::string BytesOf(const Change& change) {
 
 }  // namespace
 
-void StagedRun::IfTooLarge(const CoordinatorDeps& deps, std::shared_ptr<const Commands> command,
-                           Job* job) {
+void StagedRun::IfTooLarge(const Deps& deps, std::shared_ptr<const Commands> command, Job* job) {
   job->then = [&deps, command = std::move(command), whole = *job](JobResult&& result,
                                                                   const Turn& turn) {
     // Only a large transaction gets so much more time than a request.
@@ -52,7 +59,7 @@ bool StagedRun::IsLargeRestore(const CommandRow& row, Args args) {
          args[3].front() != kTypeOfStrings;
 }
 
-StagedRun::StagedRun(const CoordinatorDeps& deps, std::shared_ptr<const Commands> command, Job job)
+StagedRun::StagedRun(const Deps& deps, std::shared_ptr<const Commands> command, Job job)
     : deps_(deps), command_(std::move(command)), job_(std::move(job)) {}
 
 void StagedRun::Begin(const Turn& turn) {
@@ -209,7 +216,7 @@ void StagedRun::Commit(const Record& anchor, const Turn& turn) {
     self->OnCommitted(std::move(result), then);
   };
   const auto all = LocateCommands(turn.topology(), writes, watches, true, 2);
-  std::make_shared<CompoundExecutor>(deps_, Part(all, end, turn))->Run(turn);
+  std::make_shared<CompoundExecutor>(deps_.compound_executor, Part(all, end, turn))->Run(turn);
 }
 
 // A command that has overwritten one value would overwrite any, so that key may change meanwhile.
@@ -255,7 +262,7 @@ void StagedRun::TryFetch(const RecordFetch& fetch, const OnRecords& then, const 
     if (self->TriesAgain(*fetched.failure, tries, later))
       self->TryFetch(fetch, then, later, tries + 1);
   };
-  FetchRecords(deps_, Part(command_, nullptr, turn), fetch, hear, turn);
+  FetchRecords(deps_.record_fetch, Part(command_, nullptr, turn), fetch, hear, turn);
 }
 
 // If not, the command has been refused.
@@ -320,7 +327,7 @@ void StagedRun::RunUnstaged(bool as_multi, const Turn& turn) {
     const Request::Command command{only.row, only.args.args(), only.db};
     part.commands = LocateCommands(turn.topology(), {&command, 1}, {}, true, command_->protocol);
   }
-  std::make_shared<CompoundExecutor>(deps_, std::move(part))->Run(turn);
+  std::make_shared<CompoundExecutor>(deps_.compound_executor, std::move(part))->Run(turn);
 }
 
 void StagedRun::Refuse(const JobResult& result, const Turn& turn) {

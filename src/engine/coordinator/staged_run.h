@@ -24,7 +24,7 @@
 #include <string_view>
 #include <vector>
 
-#include "coordinator/coordinator_deps.h"
+#include "coordinator/compound_executor.h"
 #include "coordinator/group_job.h"
 #include "coordinator/record_fetch.h"
 #include "coordinator/staged_pages.h"
@@ -32,18 +32,42 @@
 
 namespace kindred {
 
+class CallMaker;
+class ClusterState;
+class DotClock;
+class EventFeed;
+class FlushWatermarks;
+class InfoCounters;
+class Router;
+class Waits;
+struct Settings;
+
 class StagedRun : public std::enable_shared_from_this<StagedRun> {
  public:
+  // One for each loop. It outlives the objects that are constructed with it.
+  struct Deps {
+    const Settings& settings;
+    DotClock& clock;
+    ClusterState& cluster;
+    FlushWatermarks& flushes;
+    const CallMaker& calls;
+    EventFeed& events;
+    Waits& waits;
+    Router& router;
+    InfoCounters& counters;
+    const RecordFetch::Deps& record_fetch;
+    const CompoundExecutor::Deps& compound_executor;
+  };
+
   // If `job` is refused for the pages that it would change, or they take too long, `command` is
   // staged in its place. That does the same, and MakesCollection.
-  static void IfTooLarge(const CoordinatorDeps& deps, std::shared_ptr<const Commands> command,
-                         Job* job);
+  static void IfTooLarge(const Deps& deps, std::shared_ptr<const Commands> command, Job* job);
 
   // Such a one is staged without a first try. It has no source that could change, and only to
   // parse it would hold up the primary.
   static bool IsLargeRestore(const CommandRow& row, Args args);
 
-  StagedRun(const CoordinatorDeps& deps, std::shared_ptr<const Commands> command, Job job);
+  StagedRun(const Deps& deps, std::shared_ptr<const Commands> command, Job job);
 
   void Begin(const Turn& turn);
 
@@ -91,7 +115,7 @@ class StagedRun : public std::enable_shared_from_this<StagedRun> {
   void RunUnstaged(bool as_multi, const Turn& turn);
   void Refuse(const JobResult& result, const Turn& turn);
 
-  const CoordinatorDeps& deps_;
+  const Deps& deps_;
   const std::shared_ptr<const Commands> command_;
   const Job job_;
   uint32_t tries_ = 0;

@@ -10,14 +10,23 @@
 #include "base/excused.h"
 #include "base/hash.h"
 #include "channels/change_feed.h"
+#include "channels/channel_directory.h"
 #include "channels/writer_tag.h"
+#include "command/table.h"
 #include "coordinator/keyspace.h"
 #include "loop/borrowed_strings.h"
+#include "loop/job_ids.h"
 #include "loop/waits.h"
 #include "request/internal_commands.h"
+#include "request/settings.h"
 #include "resp/errors.h"
+#include "routing/contended_keys.h"
 #include "routing/own_copy.h"
+#include "routing/router.h"
+#include "state/dot_clock.h"
 #include "state/event_feed.h"
+#include "state/stripes.h"
+#include "state/timeout_extension.h"
 
 namespace kindred {
 
@@ -84,7 +93,7 @@ size_t CountChangedKeys(const GroupKeys& keys, std::span<const Change> changes) 
 
 }  // namespace
 
-TransactionRun::TransactionRun(const CoordinatorDeps& deps, Admit admit, std::vector<Job> jobs,
+TransactionRun::TransactionRun(const Deps& deps, Admit admit, std::vector<Job> jobs,
                                const Turn& turn)
     : deps_(deps),
       admit_(std::move(admit)),
@@ -321,7 +330,7 @@ void TransactionRun::Compute(const Turn& turn) {
   Enter(Phase::kComputing, {Phase::kReading, Phase::kValidating});
   SLOW_CHECK(reads_.Where([this](size_t key) { return reads_.is_unread(key); }).empty());
   computed_ms_ = turn.time_ms;
-  computation_ = std::make_shared<Computation>(deps_, jobs_, reads_.keys(), turn);
+  computation_ = std::make_shared<Computation>(deps_.computation, jobs_, reads_.keys(), turn);
   if (!Sabotaged(deps_.settings.rules.fetch_on_demand))
     computation_->set_outlines(reads_.Where([this](size_t key) { return reads_.LacksValue(key); }));
   if (computation_->needs_worker()) {

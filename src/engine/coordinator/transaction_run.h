@@ -33,18 +33,51 @@
 #include "coordinator/computation.h"
 #include "coordinator/read_set.h"
 #include "loop/waits.h"
-#include "routing/contended_keys.h"
 #include "routing/part_sender.h"
+#include "state/flush_watermarks.h"
 
 namespace kindred {
 
+class ChannelDirectory;
+class CommandTable;
+class ContendedKeys;
+class DotClock;
+class EventFeed;
+class JobIds;
+class Keyspace;
+class OwnCopy;
+class Router;
+class Stripes;
+class TimeoutExtension;
+struct Settings;
+
 class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
  public:
+  // One for each loop. It outlives the objects that are constructed with it.
+  struct Deps {
+    const Settings& settings;
+    const CommandTable& commands;
+    Stripes& stripes;
+    DotClock& clock;
+    const TimeoutExtension& timeout_extension;
+    FlushWatermarks& flushes;
+    ChannelDirectory& channels;
+    EventFeed& events;
+    ContendedKeys& contended;
+    JobIds& ids;
+    Waits& waits;
+    OwnCopy& own_copy;
+    Router& router;
+    Keyspace& keyspace;
+    const Computation::Deps& computation;
+    const CommitRecord::Deps& commit_record;
+  };
+
   // See TransactionStarter::Admit.
   using Admit = std::function<bool(const std::shared_ptr<const size_t>& ticket, Waits::Then then)>;
 
   // REQUIRES: the jobs MayRunTogether
-  TransactionRun(const CoordinatorDeps& deps, Admit admit, std::vector<Job> jobs, const Turn& turn);
+  TransactionRun(const Deps& deps, Admit admit, std::vector<Job> jobs, const Turn& turn);
 
   void Start(const Turn& turn);
 
@@ -122,14 +155,14 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
   void Restart(const Turn& turn);
   void ReadAt(uint64_t at_ms, const Turn& turn);
 
-  const CoordinatorDeps& deps_;
+  const Deps& deps_;
   const Admit admit_;
   std::shared_ptr<const size_t> ticket_;
   std::vector<Job> jobs_;                  // that have not ended
   Job terms_;                              // of its parts
   const uint64_t writer_ = terms_.writer;  // of its jobs
   ReadSet reads_;
-  CommitRecord decision_{deps_};
+  CommitRecord decision_{deps_.commit_record};
   Phase phase_ = Phase::kIdle;
   uint32_t restarts_ = 0;
   uint32_t conflicts_ = 0;  // that have caused some of them

@@ -5,8 +5,12 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "coordinator/transaction_run.h"
+#include "loop/job_ids.h"
+#include "request/settings.h"
 #include "routing/own_copy.h"
+#include "routing/router.h"
 #include "script/script_call.h"
+#include "state/dot_clock.h"
 
 namespace kindred {
 

@@ -5,7 +5,8 @@
 #include <string>
 #include <utility>
 
-#include "coordinator/transaction_run.h"
+#include "request/settings.h"
+#include "routing/contended_keys.h"
 
 namespace kindred {
 namespace {
@@ -25,7 +26,7 @@ size_t WeightOf(const Job& job) {
 
 }  // namespace
 
-TransactionStarter::TransactionStarter(const CoordinatorDeps& deps) : deps_(deps) {}
+TransactionStarter::TransactionStarter(const Deps& deps) : deps_(deps) {}
 
 void TransactionStarter::Start(std::vector<Job> jobs, const Turn& turn) {
   if (jobs.size() > 1 || !MayShare(jobs.front(), turn)) return Run(std::move(jobs), turn);
@@ -95,7 +96,8 @@ void TransactionStarter::Run(std::vector<Job> jobs, const Turn& turn) {
   const auto admit = [this](const Ticket& ticket, Waits::Then then) {
     return Admit(ticket, std::move(then));
   };
-  std::make_shared<TransactionRun>(deps_, admit, std::move(jobs), turn)->Start(turn);
+  std::make_shared<TransactionRun>(deps_.transaction_run, admit, std::move(jobs), turn)
+      ->Start(turn);
 }
 
 }  // namespace kindred

@@ -18,18 +18,26 @@
 #include <utility>
 #include <vector>
 
-#include "coordinator/coordinator_deps.h"
 #include "coordinator/group_job.h"
+#include "coordinator/transaction_run.h"
 #include "loop/waits.h"
 #include "request/turn.h"
-#include "routing/contended_keys.h"
 
 namespace kindred {
 
+class ContendedKeys;
+struct Settings;
+
 class TransactionStarter {
  public:
-  // `deps` outlives it.
-  explicit TransactionStarter(const CoordinatorDeps& deps);
+  // One for each loop. It outlives the objects that are constructed with it.
+  struct Deps {
+    const Settings& settings;
+    ContendedKeys& contended;
+    const TransactionRun::Deps& transaction_run;
+  };
+
+  explicit TransactionStarter(const Deps& deps);
 
   // Jobs that have to run together. Ends each of them, maybe at once.
   void Start(std::vector<Job> jobs, const Turn& turn);
@@ -47,7 +55,7 @@ class TransactionStarter {
   bool MayShare(const Job& job, const Turn& turn) const;
   void Run(std::vector<Job> jobs, const Turn& turn);
 
-  const CoordinatorDeps& deps_;
+  const Deps& deps_;
   std::vector<Job> waiting_;  // for the end of the turn; no two have the same key
   std::vector<std::weak_ptr<const size_t>> admitted_;
   std::deque<std::pair<Ticket, Waits::Then>> for_room_;

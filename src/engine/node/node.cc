@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "coordinator/coordinator.h"
 #include "fmt/format.h"
 #include "message/all_messages.h"
 #include "replica/valid_messages.h"
@@ -83,7 +84,7 @@ Submitted Node::Submit(Request request, std::string* reply, uint64_t now_ms) {
     return Settled({.id = search_->Submit(request, turn)}, reply, turn);
   const Submitted submitted = request.row->kind == RowKind::kKeyspace
                                   ? keyspace_.Submit(request, turn)
-                                  : coordinator_.Submit(request, reply, turn);
+                                  : coordinator_->Submit(request, reply, turn);
   return Settled(submitted, reply, turn);
 }
 
@@ -164,7 +165,7 @@ Submitted Node::SubmitCompound(Request request, std::string* reply, uint64_t now
     // After a swap the client has seen nothing of the key that has this name.
     if (watch.seen_in.value_or(watch.db) != watch.db) watch.state = {{}, 0, watch.state.existed};
   }
-  return Settled(coordinator_.SubmitCompound(request, turn), reply, turn);
+  return Settled(coordinator_->SubmitCompound(request, turn), reply, turn);
 }
 
 bool Node::MayJoinSegment(const Request& request, uint64_t now_ms) {
@@ -173,7 +174,7 @@ bool Node::MayJoinSegment(const Request& request, uint64_t now_ms) {
   const CommandRow& row = *request.row;
   return row.kind != RowKind::kKeyspace &&
          (row.check == nullptr || row.check(request.args, writer)) &&
-         coordinator_.MayJoinSegment(request, TurnAt(now_ms));
+         coordinator_->MayJoinSegment(request, TurnAt(now_ms));
 }
 
 Submitted Node::Settled(const Submitted& submitted, std::string* reply, const Turn& turn) {
@@ -190,12 +191,14 @@ Submitted Node::Settled(const Submitted& submitted, std::string* reply, const Tu
 
 void Node::Abandon(uint64_t id) {
   held_.Abandon(id);
-  coordinator_.Abandon(id);
+  coordinator_->Abandon(id);
   keyspace_.Abandon(id);
   search_->Abandon(id);
   announcer_.Abandon(id);
   publisher_.Abandon(id);
 }
+
+size_t Node::client_requests() const { return coordinator_->client_requests() + held_.size(); }
 
 Peer Node::RouteOf(std::string_view key) {
   const ClusterView& now = view();
@@ -269,7 +272,7 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
               shared_.stripes().history().Add(std::exchange(m.history, {}), turn.now_ms);
               OnWrites(from, link, {&m, 1}, /*is_framed=*/false, turn);
             },
-            [&](ForwardFrame& m) { coordinator_.OnForwardFrame(from, link, m, turn); },
+            [&](ForwardFrame& m) { forwards_.OnForwardFrame(from, link, m, turn); },
             [&](WriteFrame& m) {
               OnWrites(from, link, frames_.Read(m, turn), /*is_framed=*/true, turn);
             },
@@ -307,8 +310,8 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
             [&](Hint& m) { hint_keeper_.OnHint(link, m, turn); },
             [&](Ack& m) { OnAck(from, m, turn); },
             [&](Nack& m) { OnNack(from, m, turn); },
-            [&](Forward& m) { coordinator_.OnForward(from, link, m, std::nullopt, turn); },
-            [&](Relayed<Forward>& m) { coordinator_.OnForward(from, link, m.message, m.to, turn); },
+            [&](Forward& m) { forwards_.OnForward(from, link, m, std::nullopt, turn); },
+            [&](Relayed<Forward>& m) { forwards_.OnForward(from, link, m.message, m.to, turn); },
             [&](Relayed<Verdict>& m) {
               const Peer to = turn.view->PeerNumbered(m.to).value_or(kSelf);
               if (to != kSelf) turn.out->sends.push_back({to, loop_, std::move(m.message)});
@@ -579,7 +582,7 @@ void Node::OnScanned(uint64_t ticket, Page page, uint64_t now_ms) {
 }
 
 bool Node::WantsEndTurn() const {
-  return coordinator_.WantsEndTurn() || frame_router_.WantsEndTurn() ||
+  return coordinator_->WantsEndTurn() || frame_router_.WantsEndTurn() ||
          shared_.primaries().SenderOf(loop_).WantsFlush() || replies_.WantsFlush() ||
          held_leases_.WantsEndTurn() || read_frames_.WantsEndTurn() || held_.WantsRelease() ||
          global_lock_.WantsFollow();
@@ -590,13 +593,13 @@ void Node::EndTurn(uint64_t now_ms) {
   ReleaseHeld(now_ms);
   do {
     const Turn turn = TurnAt(now_ms);
-    while (coordinator_.WantsEndTurn()) {  // one that ends at once lets the next have its keys
-      coordinator_.EndTurn(turn);
+    while (coordinator_->WantsEndTurn()) {  // one that ends at once lets the next have its keys
+      coordinator_->EndTurn(turn);
       SettleHandovers(turn);
     }
     held_leases_.EndTurn(turn);
     FlushFrames(now_ms);
-  } while (coordinator_.WantsEndTurn());
+  } while (coordinator_->WantsEndTurn());
 }
 
 void Node::FlushFrames(uint64_t now_ms) {
@@ -619,7 +622,8 @@ void Node::OnTick(uint64_t now_ms) {
   if (databases_ != turn.topology().databases()) shared_.events().ForgetCopies(turn);
   databases_ = turn.topology().databases();
   global_lock_.OnTick(turn);
-  coordinator_.OnTick(turn);
+  coordinator_->OnTick(turn);
+  forwards_.OnTick(turn);
   frame_router_.OnTick(turn);
   read_frames_.OnTick(turn);
   held_leases_.OnTick(turn);

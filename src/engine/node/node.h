@@ -7,6 +7,7 @@
 #define KINDRED_NODE_NODE_H_
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -25,12 +26,13 @@
 #include "cluster/script_library.h"
 #include "cluster/seeker.h"
 #include "coordinator/concluder.h"
-#include "coordinator/coordinator.h"
 #include "coordinator/far_counts.h"
 #include "coordinator/keyspace.h"
 #include "loop/global_lock.h"
 #include "loop/held_leases.h"
 #include "loop/key_prefetcher.h"
+#include "loop/loop_view.h"
+#include "loop/use_tracker.h"
 #include "maintenance/cleaner.h"
 #include "maintenance/evictor.h"
 #include "maintenance/healer.h"
@@ -46,12 +48,15 @@
 #include "node/held_requests.h"
 #include "node/shared.h"
 #include "request/request.h"
+#include "routing/forward_receiver.h"
+#include "routing/frame_router.h"
 #include "routing/read_frames.h"
 #include "routing/step_joiner.h"
 #include "snapshot/client_snapshots.h"
 
 namespace kindred {
 
+class Coordinator;
 class SearchService;
 
 class Node {
@@ -148,13 +153,15 @@ class Node {
     return frame_router_.size() + router_.size() + read_frames_.size() + reader_.size();
   }
   // Commands and transactions of this loop's clients that are on their way.
-  size_t client_requests() const { return coordinator_.client_requests() + held_.size(); }
+  size_t client_requests() const;
   // Whether clients have sent commands on keys since the last call.
   bool TakeHasClients() { return std::exchange(has_clients_, false); }
   bool delays_prepares() const { return !delayed_prepares_.empty(); }
   uint32_t loop() const { return loop_; }
 
  private:
+  struct RunDeps;
+
   Turn TurnAt(uint64_t now_ms);
   // True: it waits for a flush or a swap, and has an id.
   bool Holds(Request& request, uint64_t now_ms);
@@ -220,10 +227,12 @@ class Node {
   FrameRouter frame_router_;
   KeyReader reader_;
   ReadFrames read_frames_{reader_};
+  ForwardReceiver forwards_;
 
   Concluder concluder_;
   Keyspace keyspace_;
-  Coordinator coordinator_;
+  const std::unique_ptr<const RunDeps> run_deps_;
+  const std::unique_ptr<Coordinator> coordinator_;
   FarCounts far_counts_;
 
   SnapshotRounds snapshot_rounds_;

@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "coordinator/coordinator.h"
 #include "node/node.h"
 
 namespace kindred {
@@ -48,7 +49,7 @@ void Node::FollowGlobalLock(uint64_t now_ms) {
     held_.set_is_locked(false);
     ReleaseHeld(now_ms);
   }
-  held_.set_is_locked(global_lock_.Follow(coordinator_.client_requests(), loop_));
+  held_.set_is_locked(global_lock_.Follow(coordinator_->client_requests(), loop_));
 }
 
 void Node::TickHolds(uint64_t now_ms) {
@@ -60,7 +61,7 @@ void Node::TickHolds(uint64_t now_ms) {
   DatabaseHolds& holds = shared_.flushes().holds();
   holds.Lapse(over_ms);
   ReleaseHeld(now_ms);
-  if (holds.drains() && coordinator_.client_requests() == 0 && keyspace_.idle())
+  if (holds.drains() && coordinator_->client_requests() == 0 && keyspace_.idle())
     holds.NoteDrained(loop_);
 }
 

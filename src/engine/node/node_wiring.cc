@@ -1,10 +1,76 @@
 // The dependencies of each component of a loop: members of Shared, and earlier components of the
 // same loop.
+#include "coordinator/coordinator.h"
 #include "node/node.h"
 #include "scatter/search_service.h"
 #include "state/stored_interests.h"
 
 namespace kindred {
+
+// Of the objects that the coordinator creates for a request, which keep only a reference.
+struct Node::RunDeps {
+  RunDeps(Shared& shared, Node& node)
+      : record_fetch{shared.settings(), node.router_, node.reader_},
+        script_requests{shared.commands(), shared.stripes(),      shared.clock(),  shared.time(),
+                        shared.eviction(), shared.min_replicas(), shared.scripts()},
+        computation{shared.settings(), shared.stripes(),      shared.cluster(), shared.calls(),
+                    shared.scripts(),  shared.slow_scripts(), shared.events(),  node.own_copy_},
+        commit_record{shared.settings(), shared.stripes(), shared.clock(), node.router_,
+                      node.concluder_},
+        transaction_run{shared.settings(),
+                        shared.commands(),
+                        shared.stripes(),
+                        shared.clock(),
+                        shared.timeout_extension(),
+                        shared.flushes(),
+                        shared.channels(),
+                        shared.events(),
+                        shared.contended_keys(),
+                        node.ids_,
+                        node.waits_,
+                        node.own_copy_,
+                        node.router_,
+                        node.keyspace_,
+                        computation,
+                        commit_record},
+        transaction_starter{shared.settings(), shared.contended_keys(), transaction_run},
+        locked_run{shared.stripes(),
+                   shared.clock(),
+                   shared.cluster(),
+                   shared.disk(),
+                   shared.timeout_extension(),
+                   shared.events(),
+                   node.waits_,
+                   node.loader_,
+                   node.router_,
+                   computation},
+        query_run{shared.commands(), node.view_, node.keyspace_},
+        key_discovery{shared.store(), shared.stripes(), shared.cluster(),      shared.flushes(),
+                      shared.calls(), shared.scripts(), shared.slow_scripts(), node.waits_,
+                      record_fetch,   query_run},
+        compound_executor{shared.settings(),     shared.clock(), shared.scripts(),
+                          shared.transactions(), node.ids_,      node.router_,
+                          node.global_lock_,     locked_run,     query_run,
+                          key_discovery},
+        local_read_run{shared.events(), node.waits_, record_fetch, computation, compound_executor},
+        staged_run{shared.settings(), shared.clock(),  shared.cluster(), shared.flushes(),
+                   shared.calls(),    shared.events(), node.waits_,      node.router_,
+                   shared.counters(), record_fetch,    compound_executor} {}
+  RunDeps(const RunDeps&) = delete;
+
+  const RecordFetch::Deps record_fetch;
+  const ScriptRequestDeps script_requests;
+  const Computation::Deps computation;
+  const CommitRecord::Deps commit_record;
+  const TransactionRun::Deps transaction_run;
+  const TransactionStarter::Deps transaction_starter;
+  const LockedRun::Deps locked_run;
+  const QueryRun::Deps query_run;
+  const KeyDiscovery::Deps key_discovery;
+  const CompoundExecutor::Deps compound_executor;
+  const LocalReadRun::Deps local_read_run;
+  const StagedRun::Deps staged_run;
+};
 
 Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
     : shared_(shared),
@@ -36,53 +102,28 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
           {shared.settings(), shared.commands(), shared.stripes(), shared.primaries(),
            shared.clock(), shared.cluster(), shared.eviction(), ids_, loader_, own_copy_, router_,
            replies_},
-          [this](Job job, const Turn& turn) { coordinator_.RunForPeer(std::move(job), turn); }),
+          [this](Job job, const Turn& turn) { forwards_.RunForPeer(std::move(job), turn); }),
       reader_({shared.settings(), shared.store(), shared.stripes(), shared.primaries(),
                shared.clock(), shared.cluster(), shared.timeout_extension(), shared.changes(),
                shared.generations(), shared.hints(), shared.flushes(), ids_, loader_, timings_,
                step_joiner_, own_copy_, router_, shared.calls(), waits_}),
+      forwards_({shared.settings(), shared.commands(), shared.stripes(), shared.clock(),
+                 shared.eviction(), timings_, router_, frame_router_, replies_, reader_}),
       concluder_({shared.settings(), shared.stripes(), shared.primaries(), shared.decisions(),
                   loader_, waits_, router_, reader_}),
       keyspace_({shared.settings(), shared.store(), shared.stripes(), shared.clock(), shared.disk(),
                  shared.timeout_extension(), shared.leases(), shared.flushes(), shared.events(),
                  waits_, concluder_, own_copy_},
                 seed),
-      coordinator_({shared.settings(),
-                    shared.commands(),
-                    shared.store(),
-                    shared.stripes(),
-                    shared.clock(),
-                    shared.cluster(),
-                    shared.time(),
-                    shared.disk(),
-                    shared.timeout_extension(),
-                    shared.flushes(),
-                    shared.eviction(),
-                    shared.min_replicas(),
-                    shared.calls(),
-                    shared.scripts(),
-                    shared.slow_scripts(),
-                    shared.channels(),
-                    shared.events(),
-                    shared.transactions(),
-                    shared.contended_keys(),
-                    view_,
-                    ids_,
-                    waits_,
-                    loader_,
-                    timings_,
-                    own_copy_,
-                    router_,
-                    frame_router_,
-                    replies_,
-                    reader_,
-                    read_frames_,
-                    concluder_,
-                    keyspace_,
-                    global_lock_,
-                    shared.counters(),
-                    uses_},
-                   loop),
+      run_deps_(std::make_unique<RunDeps>(shared, *this)),
+      coordinator_(std::make_unique<Coordinator>(
+          Coordinator::Deps{shared.settings(), shared.store(), shared.stripes(), shared.cluster(),
+                            shared.events(), shared.transactions(), ids_, waits_, own_copy_,
+                            router_, frame_router_, reader_, read_frames_, uses_,
+                            run_deps_->script_requests, run_deps_->transaction_starter,
+                            run_deps_->compound_executor, run_deps_->local_read_run,
+                            run_deps_->staged_run},
+          loop)),
       far_counts_(shared.counters()),
       snapshot_rounds_(
           {shared.snapshots(), shared.timeout_extension(), shared.pacer(), ids_, waits_}),
