@@ -127,11 +127,8 @@ void CommitRecord::Write(const std::shared_ptr<const Commands>& decide, bool may
 }
 
 // A node that is left out and keeps a share asks for the decision.
-void CommitRecord::Close(Keys keys, bool is_committed, const Turn& turn) {
-  CHECK(is_open() || !is_committed);
-  if (!is_open()) return;
+void CommitRecord::Announce(const Verdict& verdict, Keys keys, const Turn& turn) const {
   const ClusterView& view = *turn.view;
-  const Verdict verdict{std::exchange(key_, {}), is_committed};
   const bool tells_all = !view.is_large() || view.topology().is_moving();
   const std::set<Peer> replicas = ReplicasOfAll(tells_all ? Keys() : keys, view);
   for (const Peer peer : view.members()) {
@@ -142,7 +139,18 @@ void CommitRecord::Close(Keys keys, bool is_committed, const Turn& turn) {
     turn.out->sends.push_back({hop, turn.loop, std::move(message)});
   }
   deps_.concluder.OnVerdict(verdict, turn);
-  if (!is_committed || keys.size() > kShownAtOnceKeysMax) return;
+}
+
+void CommitRecord::AnnounceAbort(Keys keys, const Turn& turn) {
+  if (is_open()) Announce({.decision = std::exchange(key_, {}), .done = false}, keys, turn);
+}
+
+void CommitRecord::AnnounceCommit(Keys keys, const Turn& turn) {
+  CHECK(is_open());
+  const ClusterView& view = *turn.view;
+  const Verdict verdict{.decision = std::exchange(key_, {}), .done = true};
+  Announce(verdict, keys, turn);
+  if (keys.size() > kShownAtOnceKeysMax) return;
   std::vector<std::string_view> copies;
   copies.reserve(keys.size());
   for (const std::string& key : keys) {

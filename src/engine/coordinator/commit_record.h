@@ -18,6 +18,7 @@ class DotClock;
 class Router;
 class Stripes;
 struct Settings;
+struct Verdict;
 
 class CommitRecord {
  public:
@@ -50,10 +51,13 @@ class CommitRecord {
   // Writes "done" unless a decision exists. `then` keeps this and `terms` alive.
   // REQUIRES: every share is prepared
   void Commit(Keys keys, const Job& terms, const Then& then, const Turn& turn);
-  // Tells the participants, if it is open.
-  void Close(Keys keys, bool is_committed, const Turn& turn);
+  // Tells the participants to apply their shares, and closes it. REQUIRES: Commit gave kCommitted.
+  void AnnounceCommit(Keys keys, const Turn& turn);
+  // Tells them to drop their shares and locks, and closes it. Does nothing unless it is open.
+  void AnnounceAbort(Keys keys, const Turn& turn);
 
  private:
+  void Announce(const Verdict& verdict, Keys keys, const Turn& turn) const;
   void Write(const std::shared_ptr<const Commands>& decide, bool may_stand, const Job& terms,
              const Then& then, const Turn& turn);
 

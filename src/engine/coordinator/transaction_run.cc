@@ -419,7 +419,7 @@ void TransactionRun::Discover(const Turn& turn) {
   jobs_ = std::move(staying);
   reads_.DeferValues(known, *turn.view);
   ++attempt_.discoveries;
-  if (jobs_.empty()) TellVerdict(false, turn);
+  if (jobs_.empty()) AbortAttempt(turn);
   for (auto& [then, result] : leaving) then(std::move(result), turn);
   if (!jobs_.empty()) Read(turn);
 }
@@ -537,7 +537,7 @@ void TransactionRun::OnDecided(CommitRecord::Result result, const Turn& turn) {
   switch (result) {
     case CommitRecord::Result::kCommitted:
       Enter(Phase::kCommitted, {Phase::kDeciding});
-      TellVerdict(true, turn);
+      AnnounceCommit(turn);
       return is_large() ? AwaitPrimaries(turn) : Finish(turn);
     case CommitRecord::Result::kAborted:
       return RestartWithMoreTime(turn);
@@ -551,15 +551,13 @@ void TransactionRun::OnDecided(CommitRecord::Result result, const Turn& turn) {
   }
 }
 
-void TransactionRun::TellVerdict(bool is_committed, const Turn& turn) {
-  CHECK(is_committed == (phase_ == Phase::kCommitted));
-  Resume({}, turn);
+void TransactionRun::AnnounceCommit(const Turn& turn) {
+  CHECK(phase_ == Phase::kCommitted);
   if (const uint64_t tag = std::exchange(terms_.writer, writer_); tag != writer_) {
-    const uint64_t keys =
-        is_committed ? CountChangedKeys(reads_.keys(), computation_->changes()) : kPartsDropped;
-    deps_.events.TellEndOfParts(tag, decision_.is_open() ? keys : 0, turn);
+    const size_t keys = CountChangedKeys(reads_.keys(), computation_->changes());
+    deps_.events.TellEndOfParts(tag, keys, turn);
   }
-  decision_.Close(reads_.keys().record_keys(), is_committed, turn);
+  decision_.AnnounceCommit(reads_.keys().record_keys(), turn);
 }
 
 // --- finish
@@ -583,7 +581,7 @@ void TransactionRun::Finish(const Turn& turn) {
   // What has written is either committed, or was one share without a decision.
   CHECK(phase_ == Phase::kValidating || !decision_.is_open());
   Enter(Phase::kEnded, {Phase::kValidating, Phase::kPreparing, Phase::kCommitted});
-  TellVerdict(false, turn);  // frees the locks of jobs that have written nothing
+  ReleaseReadKeys(turn);
   const auto answer = [this, self = shared_from_this()](uint64_t after, const Turn& then) {
     for (size_t i = 0; i < jobs_.size(); ++i) {
       JobResult result = computation_->End(i, std::max(after, after_), then);
@@ -596,10 +594,16 @@ void TransactionRun::Finish(const Turn& turn) {
   deps_.router.site_barrier().Await(attempt_.prepared, terms_.deadline_ms, answer, turn);
 }
 
+// A read-only transaction has prepared nothing, so for its participants an abort only unlocks.
+void TransactionRun::ReleaseReadKeys(const Turn& turn) {
+  Resume({}, turn);
+  decision_.AnnounceAbort(reads_.keys().record_keys(), turn);
+}
+
 void TransactionRun::Fail(const JobResult& result, const Turn& turn) {
   Enter(Phase::kEnded,
         {Phase::kIdle, Phase::kReading, Phase::kValidating, Phase::kPreparing, Phase::kDeciding});
-  TellVerdict(false, turn);
+  AbortAttempt(turn);
   for (size_t i = 0; i < jobs_.size(); ++i) {
     if (result.outcome == Outcome::kUnknown)
       deps_.events.TellEventsOfUnknown(computation_->events(i), turn.loop, turn);
@@ -608,6 +612,14 @@ void TransactionRun::Fail(const JobResult& result, const Turn& turn) {
 }
 
 // --- abort
+
+void TransactionRun::AbortAttempt(const Turn& turn) {
+  CHECK(phase_ != Phase::kCommitted);
+  Resume({}, turn);
+  if (const uint64_t tag = std::exchange(terms_.writer, writer_); tag != writer_)
+    deps_.events.TellEndOfParts(tag, decision_.is_open() ? kPartsDropped : 0, turn);
+  decision_.AnnounceAbort(reads_.keys().record_keys(), turn);
+}
 
 uint16_t TransactionRun::Dbs() const {
   uint16_t dbs = 0;
@@ -631,7 +643,7 @@ bool TransactionRun::DismissUnlocked(const Turn& turn) {
 
 // This is no contention, so its keys need no locks.
 void TransactionRun::RestartAfterFlush(const Turn& turn) {
-  TellVerdict(false, turn);
+  AbortAttempt(turn);
   if ((deps_.flushes.holds().dbs() & Dbs()) != 0) {
     return deps_.waits.UntilTick(
         [self = shared_from_this()](const Turn& then) { self->RestartAfterFlush(then); });
@@ -708,7 +720,7 @@ void TransactionRun::OnFull(std::span<const size_t> keys, const Turn& turn) {
 bool TransactionRun::Dismiss(absl::FunctionRef<bool(const Job&)> leaves, const JobResult& refusal,
                              const Turn& turn) {
   if (std::ranges::none_of(jobs_, leaves)) return false;
-  TellVerdict(false, turn);
+  AbortAttempt(turn);
   for (Job& each : std::exchange(jobs_, {}))
     leaves(each) ? each.then(JobResult(refusal), turn) : jobs_.push_back(std::move(each));
   return true;
@@ -727,7 +739,7 @@ void TransactionRun::RestartWithMoreTime(const Turn& turn) {
 void TransactionRun::Restart(const Turn& turn) {
   Enter(Phase::kIdle, {Phase::kIdle, Phase::kReading, Phase::kComputing, Phase::kValidating,
                        Phase::kPreparing, Phase::kDeciding});
-  TellVerdict(false, turn);
+  AbortAttempt(turn);
   if (jobs_.empty()) return;
   if (++restarts_ >= (jobs_.front().needs->is_slow ? Computation::kTriesMax : kRestartsMax))
     return Fail(JobResult::Failed({FailureReason::kContended}), turn);

@@ -130,14 +130,19 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
 
   // --- decide
   void OnDecided(CommitRecord::Result result, const Turn& turn);
-  void TellVerdict(bool is_committed, const Turn& turn);
+  void AnnounceCommit(const Turn& turn);
 
   // --- finish
   void AwaitPrimaries(const Turn& turn);
   void Finish(const Turn& turn);
+  // Ends the locks and pauses of a read-only transaction that has succeeded.
+  void ReleaseReadKeys(const Turn& turn);
   void Fail(const JobResult& result, const Turn& turn);
 
   // --- abort
+  // Has the participants drop the attempt's shares, locks and pauses. If "commit" may have been
+  // written, they are told nothing and recover from the commit record. Idempotent.
+  void AbortAttempt(const Turn& turn);
   uint16_t Dbs() const;  // of its keys, as a bit set
   // Whether one of them was flushed since it began to read, or is about to be.
   bool MeetsFlush() const;
