@@ -24,8 +24,8 @@ namespace {
 constexpr int kNamesTriedMax = 32;
 constexpr size_t kShownAtOnceKeysMax = 1024;
 
-// What speaks against a decision in this vnode, the worst first: it cannot be written, it cannot be
-// collected though others can, or it takes one more hop.
+// Ranks a vnode as the place of a commit record; lower is better. 3: it has no majority. 2: a dead
+// replica would delay garbage collection, unlike in other vnodes. 1: its primary is remote.
 int DrawbackOf(uint32_t vnode, const ClusterView& view) {
   const ReplicaSet& replicas = view.ReplicasOf(vnode);
   const PeerList alive = view.AliveOf(replicas);
@@ -44,8 +44,8 @@ std::set<Peer> ReplicasOfAll(CommitRecord::Keys keys, const ClusterView& view) {
   return peers;
 }
 
-// As a replica, this node need not wait for the key's primary to pass the verdict on. So INFO and R
-// LOCAL show a client its own writes.
+// Applies a committed share to this node's replica without waiting for the key's primary. So INFO
+// and reads at R LOCAL show a client its own writes.
 void ShowOwnCopy(Stripe& stripe, std::string_view key, const std::string& decision,
                  uint64_t own_actor) {
   const UndecidedGroup only = stripe.undecided().OnlyOf(key);
@@ -117,7 +117,7 @@ void CommitRecord::Write(const std::shared_ptr<const Commands>& decide, bool may
     }
     if ((!may_stand && result.outcome == Outcome::kRefused) || Sabotaged(rules.drop_before_asked))
       return then(Result::kRefused, later);
-    // Its primary may have changed. To ask again does no harm: the first decision stands.
+    // The primary may have changed. A retry is safe, because the commit record is written once.
     if (result.outcome == Outcome::kUnknown && deps_.router.timeouts().HasTime(terms, later))
       return Write(decide, /*may_stand=*/true, terms, then, later);
     key_.clear();
@@ -126,7 +126,7 @@ void CommitRecord::Write(const std::shared_ptr<const Commands>& decide, bool may
   deps_.router.Send(terms.Part(decide, hear), {.when_durable = true}, turn);
 }
 
-// A node that is left out and keeps a share asks for the decision.
+// A node that has a share and misses the verdict recovers it from the commit record.
 void CommitRecord::Announce(const Verdict& verdict, Keys keys, const Turn& turn) const {
   const ClusterView& view = *turn.view;
   const bool tells_all = !view.is_large() || view.topology().is_moving();

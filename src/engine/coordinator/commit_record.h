@@ -1,5 +1,6 @@
-// The decision of one attempt at a transaction, as its coordinator has it (state/decisions.h). It
-// is *open* from before the first lock or share until the verdict has been told.
+// The coordinator's handle on the commit record of one attempt at a transaction
+// (state/decisions.h). It is *open* from before the first lock or share until the outcome is
+// announced, or is found to be unknown.
 //
 // Part of a TransactionRun.
 #ifndef KINDRED_COORDINATOR_COMMIT_RECORD_H_
@@ -36,7 +37,7 @@ class CommitRecord {
     kAborted,  // by a participant that was in doubt
     kExpired,  // aborted, as the attempt has taken too long
     kRefused,  // nothing was written
-    kUnknown,  // it is closed, and the participants find out
+    kUnknown,  // it is closed, and the participants recover the outcome
   };
   using Then = std::function<void(Result, const Turn&)>;
   using Keys = std::span<const std::string>;  // all record keys of the transaction
@@ -48,7 +49,7 @@ class CommitRecord {
 
   // Participants wait `extra_ms` longer than usual before they abort.
   void Open(uint64_t extra_ms, const Turn& turn);
-  // Writes "done" unless a decision exists. `then` keeps this and `terms` alive.
+  // Writes "done" (commit) unless the record exists. `then` keeps this and `terms` alive.
   // REQUIRES: every share is prepared
   void Commit(Keys keys, const Job& terms, const Then& then, const Turn& turn);
   // Tells the participants to apply their shares, and closes it. REQUIRES: Commit gave kCommitted.
@@ -63,7 +64,7 @@ class CommitRecord {
 
   const Deps& deps_;
   std::string key_;
-  uint64_t epoch_ = 0;  // the dealt one, when it was opened
+  uint64_t epoch_ = 0;  // ClusterView::dealt_epoch when it was opened
 };
 
 }  // namespace kindred

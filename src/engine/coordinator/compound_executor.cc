@@ -23,7 +23,7 @@
 namespace kindred {
 namespace {
 
-constexpr uint32_t kRunsMax = 64;  // a script that wants something else each time
+constexpr uint32_t kRunsMax = 64;  // for a script that misses other inputs each time
 constexpr uint32_t kLockLapsesMax = 5;
 // After so many runs, or with so many keys, dry runs find the rest.
 constexpr uint32_t kDiscoverAfterRuns = 5;
@@ -36,7 +36,7 @@ constexpr size_t kCommandsOnLoopMax = 16'384;
 // Found keys that are sent to a primary, with each script of a transaction.
 constexpr size_t kSentKeysMax = 100'000;
 
-// A slow script has none, as others would wait for as long as it computes.
+// A slow script takes no locks, as others would wait for as long as it computes.
 GroupQueue::Locks LocksOf(const Job& group, const Rules& rules) {
   GroupQueue::Locks locks;
   if (group.needs->is_slow || (IsLarge(group) && Sabotaged(rules.queue_large))) return locks;
@@ -107,7 +107,7 @@ void CompoundExecutor::RunHere(const Turn& turn) {
   Job group = WithNeeds(Attempt(), needs_);
   group.is_abandoned = is_abandoned_;
   group.client_loop = turn.loop;
-  group.consistency.strict = true;  // what it reads it writes with a guard
+  group.consistency.strict = true;  // guarded writes need a base from a strict quorum
   if (turn.view->is_alone())
     return std::make_shared<LockedRun>(deps_.locked_run, std::move(group), turn)->Run(turn);
   GroupQueue::Locks locks = LocksOf(group, deps_.settings.rules);
@@ -134,8 +134,8 @@ void CompoundExecutor::OnRan(JobResult&& result, const Turn& turn) {
   if (job_.commands->is_segment && (wants.time || wants.queries))
     return End(JobResult::Failed({FailureReason::kRejected}), turn);
   ExtendDeadline(&job_.deadline_ms, turn);
-  // The first time its thread may just have lost the processor, and a slow script loses to all
-  // others.
+  // The first overrun may be due to preemption. A script that is marked slow loses all conflicts,
+  // so that takes a second one.
   if (wants.time && std::exchange(has_wanted_time_, true)) needs_->is_slow = true;
   const std::string_view refusal =
       wants.source ? AddSource(wants.command, turn) : AddKeys(wants.keys);

@@ -1,17 +1,17 @@
-// Commands that run as one, wherever that can be: at the primary of their keys if they have one,
-// else here (coordinator/transaction_run.h, coordinator/locked_run.h).
+// Runs several commands, or a script, atomically: at the primary if all keys are in one vnode, and
+// otherwise at this node (coordinator/transaction_run.h, coordinator/locked_run.h).
 //
-// A primary finds a script's further keys of its vnode by itself (primary/batch_run.h). For
-// anything else the script comes back, with nothing done, and says what it wants
-// (script/script_context.h). With keys of other vnodes, queries (coordinator/query_run.h) or the
-// need for time it runs here. Otherwise it is sent again: with its text, or with the keys that were
-// too many for the primary to find. If it
-// keeps wanting more keys, dry runs find the rest (coordinator/key_discovery.h).
+// A primary finds a script's undeclared keys in its vnode by itself (primary/batch_run.h). If
+// anything else is missing, the script has no effect and returns its missing inputs
+// (script/script_context.h). It then runs here if it needs keys of other vnodes, queries
+// (coordinator/query_run.h) or more time. Otherwise it is sent again, with its source or with the
+// keys that were too many for the primary to find. If it keeps missing keys, dry runs find the rest
+// (coordinator/key_discovery.h).
 //
 // A script that flushes or swaps gets the global lock (loop/global_lock.h), and keeps it to its
 // end.
 //
-// Kept alive by what it waits for; of one loop.
+// Owned by its pending callbacks, on one loop.
 #ifndef KINDRED_COORDINATOR_COMPOUND_EXECUTOR_H_
 #define KINDRED_COORDINATOR_COMPOUND_EXECUTOR_H_
 
@@ -65,7 +65,7 @@ class CompoundExecutor : public std::enable_shared_from_this<CompoundExecutor> {
   void set_no_wait(bool no_wait) { needs_->no_wait = no_wait; }
 
   void Run(const Turn& turn);
-  // Whether or not its keys have one primary.
+  // Runs at this node, even if all keys have one primary.
   void RunHere(const Turn& turn);
 
  private:
@@ -89,8 +89,8 @@ class CompoundExecutor : public std::enable_shared_from_this<CompoundExecutor> {
   Job job_;
   std::function<bool()> is_abandoned_;
   const std::shared_ptr<ScriptNeeds> needs_ = std::make_shared<ScriptNeeds>();
-  uint32_t runs_ = 0;    // that wanted more
-  uint64_t claim_ = 0;   // its name for the global lock; 0: it has none
+  uint32_t runs_ = 0;    // that had missing inputs
+  uint64_t claim_ = 0;   // the id of its claim to the global lock, or 0
   uint32_t lapses_ = 0;  // of that lock
   bool has_discovered_ = false;
   bool has_wanted_time_ = false;

@@ -21,7 +21,7 @@
 namespace kindred {
 namespace {
 
-// The first call of a function among them, as its client has said it; empty: there is none.
+// The first FCALL among the commands, as the client sent it. Empty if there is none.
 std::vector<std::string> FcallOf(const Commands& commands) {
   for (const Commands::Command& command : commands.list) {
     ScriptCall call;
@@ -100,7 +100,7 @@ void Computation::RunOnWorker(std::vector<Record> records, Waits& waits, Waits::
   waits.UntilComputed(std::move(run), std::move(end), turn);
 }
 
-// Those behind a job that wants more run all the same, so that all keys are missed at once.
+// Jobs after one with missing inputs still run, so that one pass finds all missing keys.
 void Computation::RunOn(SharedDrafts& drafts, bool is_locked) {
   const auto find = [&](const std::string& record_key, uint32_t vnode) {
     return FindPage(drafts, record_key, vnode, is_locked);
@@ -165,7 +165,7 @@ NodePages::Lookup Computation::FindPage(SharedDrafts& drafts, const std::string&
   return {&own_page_};
 }
 
-// A page that is written has to be among the keys. The first job wants those that are not.
+// A written page must be among the keys. Any other becomes a missing input of the first job.
 void Computation::TakePages(SharedDrafts& drafts) {
   job_ = 0;
   drafts.ForChangedPages([&](std::string_view key, uint8_t db, const std::string* bytes) {

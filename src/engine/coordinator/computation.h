@@ -1,7 +1,7 @@
-// One run of jobs by their coordinator, back to back on shared drafts, and what comes of it.
-// Nothing is written by that.
+// The execute phase: the coordinator runs jobs back to back on shared drafts, and gets their
+// replies and changes. Nothing is stored.
 //
-// Of one loop; during RunOnWorker a worker alone has it.
+// Owned by one loop. During RunOnWorker only the worker uses it.
 #ifndef KINDRED_COORDINATOR_COMPUTATION_H_
 #define KINDRED_COORDINATOR_COMPUTATION_H_
 
@@ -48,16 +48,16 @@ class Computation : public std::enable_shared_from_this<Computation> {
     OwnCopy& own_copy;
   };
 
-  // How often slow commands begin anew whose keys have changed meanwhile.
+  // The limit on retries of slow commands whose keys changed while they ran.
   static constexpr uint32_t kTriesMax = 30;
 
-  // A key that was not given, and has joined the run.
+  // An undeclared key that was added during the run.
   struct Discovered {
     MissingInputs::Key key;
     std::string record_key;
     Record record;
   };
-  // The record of such a key, if it can join at once.
+  // Returns the record of such a key, if that is available without waiting.
   using Discoverer = std::function<std::optional<Record>(size_t job, const MissingInputs::Key& key,
                                                          const std::string& record_key)>;
 
@@ -72,18 +72,18 @@ class Computation : public std::enable_shared_from_this<Computation> {
   // The keys whose records lack values that a script may need.
   void set_outlines(std::vector<size_t> keys) { outlines_ = std::move(keys); }
 
-  // On the records of the keys, in their order.
+  // Runs the jobs on the keys' records, which are in the order of the keys.
   void Run(const CachedRecords& entries);
   void Run(const std::vector<Record>& records, const Discoverer& discoverer = {});
-  // The same for jobs that take longer than a loop may be held up. REQUIRES: a slow script is
-  // alone.
+  // The same, for jobs that would block the loop for too long.
+  // REQUIRES: a slow script is the only job.
   void RunOnWorker(std::vector<Record> records, Waits& waits, Waits::Then then, const Turn& turn);
 
   // A job is known to be slow or long.
   bool needs_worker() const;
-  // This run has found one to be long, and is void.
+  // A job exceeded the loop's execution budget, so this run is void.
   bool has_met_long() const { return has_met_long_; }
-  // A script has wanted more than it was given; then nothing else of this counts.
+  // A job had missing inputs, so the replies and changes must be discarded.
   bool is_void() const { return is_void_; }
   const MissingInputs& missing_inputs(size_t job) const {
     return runs_[job]->script.missing_inputs;
@@ -91,9 +91,9 @@ class Computation : public std::enable_shared_from_this<Computation> {
   // A page that it was given is not the one that its collection names: they were read at different
   // moments.
   bool has_met_wrong_page() const { return has_met_wrong_page_; }
-  // Nobody has seen anything of it, and nobody will.
+  // SCRIPT KILL stopped it, and it has no effect.
   bool was_killed() const { return was_killed_; }
-  // They are numbered behind the given keys.
+  // Their indexes follow those of the given keys.
   std::deque<Discovered>& discovered() { return discovered_; }
   // By key.
   std::vector<Change>& changes() { return changes_; }
@@ -102,7 +102,8 @@ class Computation : public std::enable_shared_from_this<Computation> {
   bool has_begun_to_write() const { return has_begun_to_write_; }
   const KeyEvents& events(size_t job) const { return runs_[job]->events; }
 
-  // It has taken effect: tells what the job's scripts have to tell. Once for each.
+  // Publishes the messages of the job's scripts, and returns its result. Call it once for each job,
+  // after the commit.
   JobResult End(size_t job, uint64_t after, const Turn& turn);
 
  private:
@@ -113,7 +114,7 @@ class Computation : public std::enable_shared_from_this<Computation> {
     ScriptContext script;
     Lookups lookups;
     KeyEvents events;
-    Call call;  // sees the three above
+    Call call;  // points to the three above
     std::string reply;
   };
 
@@ -127,7 +128,7 @@ class Computation : public std::enable_shared_from_this<Computation> {
   const std::shared_ptr<const Commands> keys_;
   const std::shared_ptr<const ClusterView> view_;
   std::vector<std::unique_ptr<JobRun>> runs_;
-  std::shared_ptr<SlowScripts::Running> running_;  // while it runs beside the loop
+  std::shared_ptr<SlowScripts::Running> running_;  // while it runs on a worker
   bool is_on_worker_ = false;
   bool has_met_long_ = false;
   bool is_void_ = false;
@@ -137,7 +138,7 @@ class Computation : public std::enable_shared_from_this<Computation> {
   const uint64_t now_ms_;
   PageCopies* page_copies_ = nullptr;
   std::vector<size_t> outlines_;
-  Record own_page_;  // what FindPage lends
+  Record own_page_;  // backs the result of FindPage
   size_t job_ = 0;   // that runs
   std::deque<Discovered> discovered_;
   std::vector<Change> changes_;

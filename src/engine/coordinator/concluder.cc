@@ -15,24 +15,24 @@
 namespace kindred {
 namespace {
 
-// So often it is looked for groups of which nobody has touched a key. What was there the last time,
-// too, is none that is on its way.
+// The interval of the sweep for undecided groups. It recovers only those that the previous sweep
+// saw too, since newer ones are probably in flight.
 constexpr uint64_t kSweepGroupsMs = 1000;
 constexpr size_t kDoubtsMax = 1000;      // groups that wait for a decision
-constexpr size_t kSweptGroupsMax = 100;  // in one go; the others' turn comes when these are done
+constexpr size_t kSweptGroupsMax = 100;  // in one sweep
 constexpr size_t kConfirmedKeysMin = 3;  // of one group in one sweep
 constexpr size_t kConfirmedKeysMax = 256;
 // Of one transaction in one turn. Its other keys wait for the next ticks, so that the loop goes on
 // serving its links and clients.
 constexpr size_t kShownKeysMax = 2048;
 
-// A part of a transaction that is done is a group like any other.
+// A share of a committed transaction is recovered like any other group.
 UndecidedGroup WithoutDecision(Guarded part) {
   part.decision.clear();
   return std::make_shared<const Guarded>(std::move(part));
 }
 
-// A conclusion that runs out of time becomes one more undecided group, so the next one gets longer.
+// A recovery that times out leaves one more undecided group, so the next one gets more time.
 RequestCost CostOf(const std::vector<UndecidedGroup>& groups) {
   size_t keys = 0;
   for (const UndecidedGroup& group : groups) keys += group->items.size();
@@ -76,14 +76,14 @@ void Concluder::Conclude(std::vector<UndecidedGroup> groups, const Turn& turn) {
   ExtendDeadline(&operation->deadline_ms, turn, CostOf(groups));
   operation->concludes = std::move(decided);
   operation->entries = held->entries();
-  // Once a decision is known a majority has to be asked again: it may have gone since.
+  // Read a majority again: the share may have been applied, and its commit record collected.
   for (CachedRecord* entry : operation->entries) {
     if (heeds && !Sabotaged(deps_.settings.rules.ask_decided)) entry->fresh_since = 0;
   }
   primary.Conclude(operation, turn);
 }
 
-// Each key of a group may ask for its conclusion, so this must not cost as much as the group.
+// Each key of a group may trigger its recovery, so this check must not be linear in the group.
 bool Concluder::IsUnderWay(const std::vector<UndecidedGroup>& groups, const Turn& turn) {
   std::erase_if(loading_, [](const auto& each) { return each.expired(); });
   const auto has_them = [&](const auto& each) { return HasGroups(*each.lock(), groups); };
@@ -93,7 +93,7 @@ bool Concluder::IsUnderWay(const std::vector<UndecidedGroup>& groups, const Turn
   return deps_.primaries.OfVnode(vnode).IsConcluding(groups);
 }
 
-// Who waits for what is not taken here is refused in time.
+// Above kDoubtsMax the groups are not tracked, and requests that wait for them time out.
 void Concluder::Doubt(std::vector<UndecidedGroup> groups, const Turn& turn) {
   const auto has_them = [&](const InDoubt& each) {
     return each.groups.size() == groups.size() && HasGroups(each.groups, groups);
@@ -113,7 +113,7 @@ void Concluder::Decide(const std::string& decision, const Turn& turn) {
   }
   if (HasExtraTime(decision, deps_.settings, turn.time_ms)) return;
   if (!deciding_.insert(decision).second) return;
-  // Without an answer whoever is still in doubt asks again.
+  // If this fails, the participants that are still in doubt ask again.
   const auto hear = [this, decision](JobResult&& result, const Turn& then) {
     deciding_.erase(decision);
     const std::optional<std::string> stands = result.Text();
@@ -178,7 +178,8 @@ void Concluder::TickDoubts(const Turn& turn) {
   }
 }
 
-// Of what can still be done parts may come at any moment.
+// Reports the oldest commit record that this loop may need (invariant 14). Shares may still arrive
+// for any transaction whose commit deadline has not passed.
 void Concluder::NoteParts(const std::vector<UndecidedGroup>& kept, const Turn& turn) {
   const uint64_t decide_ms = deps_.settings.decide_ms;
   uint64_t from_ms = std::max(turn.time_ms, decide_ms) - decide_ms;
@@ -189,8 +190,8 @@ void Concluder::NoteParts(const std::vector<UndecidedGroup>& kept, const Turn& t
   deps_.decisions.TellPartsFrom(turn.loop, from_ms);
 }
 
-// Only with all of its keys in memory does it show that a group is over. Otherwise one key that is
-// still open brings the whole group to its conclusion.
+// Drops a group that is superseded on all of its keys, which have to be loaded to tell. Otherwise
+// it has the primary confirm some unresolved keys, which recovers the whole group.
 void Concluder::DropOrConfirm(const UndecidedGroup& group, const Turn& turn) {
   std::vector<std::string> keys, open;
   keys.reserve(group->items.size());
@@ -215,8 +216,8 @@ void Concluder::DropOrConfirm(const UndecidedGroup& group, const Turn& turn) {
   for (const std::string& key : open) deps_.reader.Confirm(key, turn);
 }
 
-// The groups that nobody has touched for a while: whoever is the primary of their keys concludes
-// them, others have him look at a key.
+// Sweeps the groups that have stayed undecided. This node recovers those whose primary it is, and
+// asks the primary to confirm keys of the others.
 void Concluder::OnTick(const Turn& turn) {
   SLOW_CHECK(Stripe::Mutex::IsNoneHeld());
   for (const Verdict& verdict : std::exchange(verdicts_, {})) OnVerdict(verdict, turn);

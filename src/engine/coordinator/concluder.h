@@ -1,5 +1,5 @@
-// Brings groups of writes to an end of which nobody knows whether they are decided
-// (proposer/conclusion.h), and tells this node's primaries what becomes of transactions
+// Recovers (*concludes*) undecided groups by committing or dropping them (proposer/conclusion.h).
+// It also finds the outcomes of transactions in doubt, and passes outcomes to this node's primaries
 // (state/decisions.h).
 //
 // Owned by its loop.
@@ -43,21 +43,21 @@ class Concluder {
 
   // All of these: REQUIRES: no stripe's lock is held.
 
-  // A primary of this node has met them.
+  // Recovers groups that a primary of this node has found.
   void Conclude(std::vector<UndecidedGroup> groups, const Turn& turn);
-  // Finds out what becomes of a transaction, and drops it if nobody has decided. That ends in
-  // OnVerdict, maybe at once.
+  // Writes "abort" to a commit record unless it exists, and calls OnVerdict with the stored
+  // outcome, maybe at once.
   void Decide(const std::string& decision, const Turn& turn);
-  // What stands in a decision.
+  // Applies the outcome of a transaction.
   void OnVerdict(const Verdict& verdict, const Turn& turn);
   void OnTick(const Turn& turn);
 
-  // The decisions for whose verdicts this node's primaries wait.
+  // The commit records of the transactions that are prepared at this node's primaries.
   std::set<std::string> AwaitedVerdicts() const;
   bool is_showing_transaction() const { return !verdicts_.empty(); }
 
  private:
-  // Groups that are to be concluded when it is known what their decisions say.
+  // Groups whose recovery waits for the outcomes of their transactions.
   struct InDoubt {
     std::vector<UndecidedGroup> groups;
     uint64_t ask_ms = 0;
@@ -75,10 +75,10 @@ class Concluder {
   std::vector<InDoubt> doubts_;
   std::vector<std::weak_ptr<std::vector<UndecidedGroup>>> loading_;  // that wait for their records
   NextTick tick_doubts_{deps_.waits, [this](const Turn& turn) { TickDoubts(turn); }};
-  absl::flat_hash_set<std::string> deciding_;  // decisions that have been asked for
-  std::vector<Verdict> verdicts_;  // of large transactions whose parts have not all been shown yet
-  uint64_t sweep_groups_ms_ = 0;   // when it is next looked for groups that nobody touches
-  std::vector<UndecidedGroup> groups_left_;  // that were there the last time
+  absl::flat_hash_set<std::string> deciding_;  // commit records with a request in flight
+  std::vector<Verdict> verdicts_;              // of large transactions that are only partly applied
+  uint64_t sweep_groups_ms_ = 0;               // the time of the next sweep
+  std::vector<UndecidedGroup> groups_left_;    // seen by the previous sweep
 };
 
 }  // namespace kindred

@@ -29,8 +29,8 @@
 namespace kindred {
 namespace {
 
-// The parts of a write have no order, and others may write between them. So a key that stands
-// twice is deleted once, or keeps only its last value. Each key has `step` arguments.
+// The parts of a split write are unordered, and other writes may come between them. So a repeated
+// key is deleted once, or gets only its last value. Each key has `step` arguments.
 std::vector<std::string_view> EachKeyOnce(Args args, size_t step) {
   absl::flat_hash_map<std::string_view, size_t> places;
   std::vector<std::string_view> last = {args.front()};
@@ -128,7 +128,7 @@ Submitted Coordinator::Submit(const Request& request, std::string* reply, const 
 Job Coordinator::NewJob(const Request& request, uint64_t id, Path path, const Turn& turn) {
   const CommandRow& row = *request.row;
   const Request::Command command{&row, request.args, request.db};
-  // A primary runs several keys of MSET and its like as one only in a MULTI.
+  // A primary runs a command like MSET atomically only inside a MULTI.
   const bool as_multi = path == Path::kPrimary && row.join != Join::kOneKey;
   std::shared_ptr<Commands> commands =
       LocateCommands(turn.topology(), {&command, 1}, {}, as_multi, request.protocol);
@@ -156,7 +156,7 @@ Job Coordinator::NewJob(const Request& request, uint64_t id, Path path, const Tu
   return job;
 }
 
-// What would be refused at once runs by itself, and gets its own error.
+// A command that would be rejected at once runs alone, to get its own error.
 bool Coordinator::MayJoinSegment(const Request& request, const Turn& turn) {
   const Path path = PathOf(request, *turn.view, deps_.cluster.has_left(), deps_.settings.rules);
   return FitsSegment(request, path, *turn.view) &&
@@ -164,8 +164,8 @@ bool Coordinator::MayJoinSegment(const Request& request, const Turn& turn) {
           ErrorOfScript(deps_.script_requests, request, turn).empty());
 }
 
-// It may turn out only now that a key has no majority, that the values are too large, or that a
-// primary takes no transaction.
+// Falls back to running key by key. Only the attempt may show that a key has no majority, that the
+// values are too large, or that a primary accepts no transactions.
 void Coordinator::SplitIfRefused(Job* job) {
   job->then = [this, whole = *job](JobResult&& result, const Turn& turn) {
     if (result.outcome != Outcome::kRefused) return whole.then(std::move(result), turn);

@@ -1,5 +1,5 @@
-// Makes jobs (request/job.h) of what the clients of one loop, and peers, want of keys,
-// and starts each on its path (coordinator/path.h).
+// Turns the commands on keys of one loop's clients into jobs (request/job.h), and starts each on
+// its path (coordinator/path.h).
 //
 // Owned by its loop's Node.
 #ifndef KINDRED_COORDINATOR_COORDINATOR_H_
@@ -71,7 +71,7 @@ class Coordinator {
   Submitted SubmitCompound(const Request& request, const Turn& turn);
   // See Node::MayJoinSegment.
   bool MayJoinSegment(const Request& request, const Turn& turn);
-  // Also those whose clients have gone, as they may still write.
+  // Requests in flight. Those of disconnected clients count, as they may still write.
   size_t client_requests() const;
   void Abandon(uint64_t id);
 

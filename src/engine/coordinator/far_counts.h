@@ -1,6 +1,6 @@
-// How many keys there are in the vnodes that this node does not hold, as others told last: for
-// INFO, which speaks of the whole cluster and waits for nobody. The numbers are some seconds old,
-// and stay as they are while a vnode has no live replica, or one does not answer; DBSIZE asks anew.
+// Caches the key counts of the vnodes that this node does not store, so that INFO can cover the
+// cluster without waiting. The counts are some seconds old, and are not updated while a vnode has
+// no live replica or one does not answer. DBSIZE does not use them.
 //
 // Owned by loop 0's Node.
 #ifndef KINDRED_COORDINATOR_FAR_COUNTS_H_
@@ -19,22 +19,22 @@
 
 namespace kindred {
 
-// Who counts the keys of which vnodes: the first live replica of each. Nothing if one has none.
+// The vnodes by their primary, which counts their keys. Nothing if one has no live replica.
 std::optional<std::map<Peer, std::vector<uint32_t>>> VnodesByCounter(const ClusterView& view);
 
 class FarCounts {
  public:
   explicit FarCounts(InfoCounters& counters);
 
-  // Asks now and then. What has not been answered of the last time is void.
+  // Starts a round of requests every few seconds, and discards an unfinished one.
   void OnSecond(const Turn& turn);
-  // Once all have answered it is told to the counters.
+  // The last answer of a round updates the counters.
   void OnCountTell(Peer from, const CountTell& tell);
 
  private:
   InfoCounters& counters_;
   uint64_t next_ms_ = 0;
-  uint64_t round_ = 0;  // names the questions; those of the keyspace have the top bit
+  uint64_t round_ = 0;  // the id of the requests; those of Keyspace have the top bit set
   std::set<Peer> open_;
   std::vector<Counts::Number> by_db_;
 };

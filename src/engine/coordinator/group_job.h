@@ -1,5 +1,5 @@
-// Commands that run as one, with what earlier runs have shown that their scripts need; and the keys
-// of several such jobs that their coordinator runs together. Plain values of one loop.
+// What earlier runs of an atomic job have shown that it needs, and the combined keys of jobs that
+// their coordinator runs together. Plain values of one loop.
 #ifndef KINDRED_COORDINATOR_GROUP_JOB_H_
 #define KINDRED_COORDINATOR_GROUP_JOB_H_
 
@@ -25,9 +25,9 @@ namespace kindred {
 struct ScriptNeeds {
   absl::btree_set<MissingInputs::Key> keys;  // that the commands have not declared
   size_t key_bytes = 0;
-  bool is_slow = false;       // they take longer than a loop may be held up
+  bool is_slow = false;       // its scripts would block the loop for too long
   bool is_long = false;       // the same of commands without scripts (request/long_run.h)
-  bool stays_locked = false;  // a LockedRun has found their keys changed behind a worker
+  bool stays_locked = false;  // a LockedRun's keys changed while a worker ran it
   std::shared_ptr<ScriptQueries> queries;  // null: they have asked none
   bool no_wait = false;                    // see Request
   bool is_full = false;                    // the primary of a key that they write is at maxmemory
@@ -44,13 +44,13 @@ inline size_t KeyCountOf(const Job& job) {
   return job.commands->keys.size() + job.needs->keys.size();
 }
 
-// It gets more time, and is answered when its primaries show it.
+// A large job gets more time, and is answered only when its primaries have applied it.
 bool IsLarge(const Job& job);
 // No other job shares its drafts.
 bool RunsAlone(const Job& job);
 // Its effect and its reply do not depend on what its keys hold.
 bool Overwrites(const Commands::Command& command);
-// They may depend on more of its i-th key than the outline (request/internal_commands.h).
+// Whether the command needs more of its i-th key than the outline (request/internal_commands.h).
 bool NeedsValue(const Commands::Command& command, size_t i);
 // It is refused, or its scripts have to know, if a primary is at maxmemory.
 bool NeedsRoom(const Job& job);
@@ -64,7 +64,7 @@ inline Job WithNeeds(Job job, std::shared_ptr<ScriptNeeds> needs) {
 // runs as a transaction with a decision: its coordinator has the reply, and learns the outcome.
 bool IsDecidedPop(const CommandRow& row, const Rules& rules);
 
-// Whether `next` has the terms of `first`, and can run behind it on the same drafts.
+// Whether `next` has the same options as `first`, and can run after it on the same drafts.
 bool MayRunTogether(const Job& first, const Job& next);
 
 // Each key once, in the order in which they were added.
@@ -85,7 +85,7 @@ class GroupKeys {
   void AddRecordKey(const std::string& record_key);
 
   std::shared_ptr<Commands> all_ = std::make_shared<Commands>();
-  // Of the first so many keys, without their slots; it grows when it is needed.
+  // Indexes into the keys, by database and name. Find fills it lazily.
   absl::flat_hash_map<std::string, size_t> places_;
 };
 

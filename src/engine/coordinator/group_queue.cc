@@ -107,8 +107,8 @@ void GroupQueue::BeginReady(const Turn& turn) {
   own.is_beginning = false;
 }
 
-// This loop may have stood still since it read its clock. It would then take an expired lease for
-// valid, and a job that has come meanwhile could miss an acknowledged write.
+// This loop may have stalled since it read its clock. It would then treat an expired lease as
+// valid, and a job that arrived meanwhile could miss an acknowledged write.
 uint32_t GroupQueue::LoopFor(const Batch& batch, const Turn& turn) const {
   const Waiting& latest = **std::ranges::max_element(batch.waiting, {}, &Waiting::since_us);
   const bool is_behind = turn.steady_us < latest.since_us || turn.now_ms < latest.since_ms;

@@ -1,13 +1,13 @@
-// Where the transactions of one node wait for each other, in their order. They *lock* their
-// keys. Those that have gathered behind the same locks start together and share a decision, instead
-// of making each other begin anew (coordinator/transaction_run.h). They keep the locks until all of
-// them have ended.
+// Queues the transactions of one node by key, in order of arrival. Its locks are local to the node.
+// Jobs that wait for the same locks start as one batch with one commit record, instead of aborting
+// each other (coordinator/transaction_run.h). A batch keeps its locks until all its jobs have
+// ended.
 //
-// Clients of a busy key come back as soon as they are answered, and would go in two batches that
-// wait for each other. So after a batch that has had company its locks stay for a moment, until as
-// many jobs have come again.
+// Clients of a busy key send again as soon as they are answered, and would form two batches that
+// alternate. So a contended batch keeps its locks briefly after it ends (a *gathering*), until as
+// many jobs have arrived again.
 //
-// If those ahead of a job succeed, its time begins when it starts.
+// Time in the queue does not count towards a job's timeout if the batch before it succeeds.
 //
 // A batch has jobs of any loops, and runs on the loop that finds it ready. Each job ends on its own
 // loop.
@@ -42,7 +42,7 @@ class GroupQueue {
   // Has to end each of the jobs, maybe at once.
   using Start = std::function<void(std::vector<Job> jobs, const Turn&)>;
 
-  // What one loop owns of the queue, and alone uses.
+  // The state that only one loop uses.
   struct OfLoop {
     Start start;
     absl::flat_hash_map<uint64_t, Job::Then> thens = {};  // by Waiting::number
@@ -68,8 +68,8 @@ class GroupQueue {
     Locks locks;
     uint64_t since_ms = 0;
     uint64_t since_us = 0;              // by Turn::steady_us
-    uint64_t number = 0;                // see KeyQueues,
-    uint64_t deadline_ms = UINT64_MAX;  // which is not to end it
+    uint64_t number = 0;                // see KeyQueues
+    uint64_t deadline_ms = UINT64_MAX;  // so that KeyQueues never expires it
   };
   // Of the loop that runs it.
   struct Batch {

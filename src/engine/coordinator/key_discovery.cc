@@ -100,7 +100,7 @@ Record KeyDiscovery::OwnCopyOf(const std::string& record_key, uint32_t vnode) {
   Record record;
   if (deps_.store.Load(Column::kRecords, record_key, &bytes) != Found::kFound) return {};
   ByteReader in(WithoutHeader(bytes));
-  if (!Record::Decode(in, &record)) return {};  // the real run meets the damage
+  if (!Record::Decode(in, &record)) return {};  // the real run reports the corruption
   return DropUpTo(std::move(record), deps_.flushes.flushed(DbOf(record_key)));
 }
 

@@ -8,7 +8,7 @@
 // Nothing depends on a dry run being right. It writes nothing, and the real run that follows reads
 // all keys in the usual way and asks for any that it lacks.
 //
-// Kept alive by what it waits for; of one loop, but during a dry run a worker alone has it.
+// Owned by its pending callbacks, on one loop. During a dry run only the worker uses it.
 #ifndef KINDRED_COORDINATOR_KEY_DISCOVERY_H_
 #define KINDRED_COORDINATOR_KEY_DISCOVERY_H_
 

@@ -12,8 +12,8 @@
 namespace kindred {
 namespace {
 
-constexpr uint64_t kFlushRoomMs = 10;    // so far ahead of the cluster's time a flush is at first;
-constexpr uint32_t kLateFlushesMax = 5;  // after each that has come too late, four times as far
+constexpr uint64_t kFlushRoomMs = 10;    // a watermark's initial lead over cluster time
+constexpr uint32_t kLateFlushesMax = 5;  // each late attempt quadruples the lead
 constexpr uint32_t kFlushTimesMax = 100;
 constexpr uint64_t kHoldHeartbeats = 4;
 constexpr uint64_t kSuspendedAfterMs = 1000;
@@ -72,7 +72,7 @@ Submitted Keyspace::Submit(const Request& request, const Turn& turn, Then then) 
   return {false, 0, id};
 }
 
-// Nobody waits for the answer any more. What a flush has begun it ends.
+// The client has gone. A flush still runs to its end.
 void Keyspace::Abandon(uint64_t id) {
   const auto found = jobs_.find(id);
   if (found != jobs_.end() && found->second.what != Job::What::kFlush) jobs_.erase(found);
@@ -125,8 +125,8 @@ void Keyspace::OnTick(const Turn& turn) {
   });
 }
 
-// A client's command goes on waiting for nodes that are alive. A read asks others in place of one
-// that is not. A flush is told again, which keeps the leases suspended.
+// A client's command keeps waiting for live nodes. A read replaces a dead node by another replica.
+// A flush is sent again, which keeps the leases suspended.
 void Keyspace::OnDeadline(Job& job, const Turn& turn) {
   const auto is_alive = [&](Peer peer) { return turn.view->alive(peer); };
   const bool waits = !job.open.empty() && std::ranges::all_of(job.open, [&](Peer peer) {
@@ -255,7 +255,7 @@ void Keyspace::TellFlush(Job& job, const Turn& turn) {
   if (job.round == Job::Round::kInstall) {
     const uint64_t time = FlushTime(job, turn);
     if (!deps_.clock.MayHear(time, turn.now_ms)) {
-      // Nobody would believe it, and this node's own clock would stay below it.
+      // All nodes, including this one, would reject a timestamp so far ahead.
       if (job.flush_time != 0) return Fail(job, turn);
       return Refuse(job, {FailureReason::kClockAhead}, turn);
     }
@@ -267,8 +267,8 @@ void Keyspace::TellFlush(Job& job, const Turn& turn) {
   job.told_ms = turn.now_ms;
   const Flush flush = FlushOf(job, *turn.view);
   SendFlush(flush, job.open, turn);
-  // To install it takes long with a large cache, and the others' holds would lapse before these
-  // messages have left. GoOnWithInstall does it.
+  // GoOnWithInstall installs the watermark here, later. That is slow with a large cache, and the
+  // other nodes' holds would expire before these messages are sent.
   if (flush.time == 0 || flush.hold == 0) OnFlush(kOwnJob, flush, turn);
 }
 
@@ -292,7 +292,7 @@ void Keyspace::SendFlush(const Flush& flush, const std::set<Peer>& to, const Tur
   }
 }
 
-// The flush has failed. If it has named a watermark, no node goes on without that.
+// Ends the holds of a failed flush. If it has chosen a watermark, each node installs that first.
 void Keyspace::EndHold(const Job& job, const Turn& turn) {
   if (job.hold == 0) return;
   const Flush flush{0, job.dbs, job.flush_time, job.hold};
@@ -305,9 +305,9 @@ uint64_t Keyspace::HoldMs(const Turn& turn) const {
   return kHoldHeartbeats * deps_.settings.heartbeat_ms + turn.view->extra_timeout_ms();
 }
 
-// Ahead of the cluster's time, which everybody's clock follows, and a little of what was named and
-// heard: were it more, flushes that follow each other at once would drive the clocks further and
-// further ahead, until nobody believes them.
+// The watermark is ahead of cluster time, which drives all HLCs, but only just ahead of this node's
+// HLC. Otherwise back-to-back flushes would push the HLCs ever further ahead, until nodes reject
+// each other's timestamps.
 uint64_t Keyspace::FlushTime(const Job& job, const Turn& turn) {
   const uint64_t next = deps_.clock.Peek(turn.now_ms);
   const uint64_t away_ms = turn.view->longest_round_trip_ms();
@@ -358,8 +358,8 @@ void Keyspace::OnFlushed(Peer from, const Flushed& flushed, const Turn& turn) {
   GoOnWithFlush(*job, turn);
 }
 
-// A node that does not say that it has suspended its leases has one for so long at most, and gets
-// no other from those that have. Clients are not held during this wait.
+// If a node does not confirm that it has suspended its leases, wait until they expire. The nodes
+// that have confirmed grant it no new ones. Clients are not blocked during this wait.
 void Keyspace::GoOnWithFlush(Job& job, const Turn& turn) {
   if (job.round == Job::Round::kHold) return GoOnWithHold(job, turn);
   if (job.round == Job::Round::kInstall) return GoOnWithInstall(job, turn);
@@ -394,7 +394,7 @@ void Keyspace::GoOnWithInstall(Job& job, const Turn& turn) {
     job.told_ms = turn.now_ms;  // a link may have broken, and be up again
     return SendFlush(FlushOf(job, *turn.view), job.open, turn);
   }
-  // Absent members have got no write past a majority that has held.
+  // An absent member cannot have committed a write while a majority held the database.
   std::set<Peer> held = job.answered;
   for (Peer peer : job.absent) held.erase(peer);
   if (!MajorityEverywhere(held, *turn.view))

@@ -1,8 +1,8 @@
 // The commands over many keys: SCAN, KEYS, RANDOMKEY, DBSIZE, FLUSHDB and FLUSHALL, for the whole
 // cluster; and this node's part in those of other nodes.
 //
-// All go on in steps: a step asks some nodes, this one among them, and waits for all their answers.
-// If one of them is lost meanwhile the step begins again with those who are left.
+// Each runs in steps. A step sends a request to some nodes, which may include this one, and waits
+// for all answers. If a link breaks, the step restarts with the remaining nodes.
 //
 // A scan reads each range of slots at a majority of its replicas and merges what they tell, so that
 // a replica that has missed something hides no key and revives none. Its cursor is a place,
@@ -10,7 +10,7 @@
 // site count. At a level below a majority it reads only so many. Vnodes that a read lease
 // covers as a whole are read from this node's copy alone.
 //
-// A flush raises a database's watermark: versions named up to that time are dead everywhere. Its
+// A flush raises a database's watermark, which deletes all versions up to that timestamp. Its
 // rounds suspend the leases, hold the databases, and install the watermark, which ends the hold.
 // docs/internals/flushes.md has the rules.
 //
@@ -94,10 +94,10 @@ class Keyspace {
     uint8_t db = 0;
     int protocol = 2;
     bool cluster_face = false;  // only of slots whose first live replica is this node
-    uint64_t step = 0;          // what the answers to the present step name
-    std::set<Peer> open;        // who has not answered it
+    uint64_t step = 0;          // the request id of the current step
+    std::set<Peer> open;        // nodes that have not answered it
     uint64_t begun_ms = 0;
-    uint64_t step_ms = 0;  // so long a step may take: the whole ring takes as it takes
+    uint64_t step_ms = 0;  // the timeout of a step; the whole command has none
     uint64_t deadline_ms = 0;
     bool is_of_client = false;
     uint64_t timeouts = 0;  // of this step
@@ -110,15 +110,15 @@ class Keyspace {
     std::string from, end;                // what is left to be read
     std::string until;                    // how far this step asks for it,
     std::string known;                    // and how far the shortest page reaches
-    std::map<std::string, Record> items;  // what the pages tell
+    std::map<std::string, Record> items;  // the merged pages
     std::map<Peer, std::string> vnodes;   // that this step asks each for: see ScanAsk
     uint32_t vnodes_min = 1;              // of a step; it grows while pages stay short
     std::vector<std::string> keys;
     size_t key_bytes = 0;
     size_t reply_bytes_max = kNoReplyLimit;
-    uint32_t keys_max = UINT32_MAX;  // so many are enough,
-    uint32_t look_max = UINT32_MAX;  // and so is it to have looked at so many entries,
-    size_t looked_at = 0;            // also those that do not match
+    uint32_t keys_max = UINT32_MAX;  // a call ends with this many keys,
+    uint32_t look_max = UINT32_MAX;  // or after examining this many entries
+    size_t looked_at = 0;            // entries examined, matching or not
     uint32_t page_entries = 0;       // of the next page: they grow as long as little is found
     bool wrapped = false;            // RANDOMKEY came to the end and began again
     bool has_tagged_cursor = false;  // CLUSTERSCAN
@@ -136,13 +136,13 @@ class Keyspace {
     uint64_t hold = 0;        // its name; 0: a member is of a release without holds
     std::set<Peer> absent;    // not waited for, so they may not hold
     uint64_t told_ms = 0;     // when this round was last sent
-    uint32_t times = 0;       // how many the flush has named
-    uint32_t late_times = 0;  // of them, those that some clock had left behind
+    uint32_t times = 0;       // watermarks that the flush has tried
+    uint32_t late_times = 0;  // those that some node's HLC had already passed
     uint64_t flush_time = 0;  // the last of them
     std::set<Peer> answered;
-    uint64_t latest = 0;  // of the clocks of those who heard it
+    uint64_t latest = 0;  // the highest HLC among the answers
     uint64_t latest_of_absent = 0;
-    // By then, on the steady clock, no lease is left that was given before somebody answered.
+    // When all leases granted before the last answer have expired, on the monotonic clock.
     uint64_t leases_end_us = 0;
 
     std::vector<bool> extra_vnodes;  // see Request
@@ -169,7 +169,7 @@ class Keyspace {
     std::set<std::string> decisions;
     uint64_t until_ms = 0;  // a transaction in doubt is not waited for
   };
-  static constexpr LinkId kOwnJob = 0;  // who asks, in the place of a peer's link
+  static constexpr LinkId kOwnJob = 0;  // stands for this node, in place of a peer's link
 
   uint64_t NewNumber() { return ++last_number_ | (1ull << 63); }  // apart from the coordinator's
   void Next(Job& job, const Turn& turn);

@@ -42,7 +42,7 @@ std::string PositionOf(uint64_t cursor) {
   return RecordKeyOf({static_cast<uint16_t>(cursor >> 32), static_cast<uint32_t>(cursor), 0, {}});
 }
 
-// Where a page ends may be any text: a peer has told it, or it is the key of an entry not read yet.
+// `position` may be any bytes: it comes from a peer, or is the key of an unread entry.
 uint64_t CursorOf(std::string_view position) {
   std::string prefix(position.substr(0, kRecordKeyPrefixBytes));
   prefix.resize(kRecordKeyPrefixBytes);
@@ -133,11 +133,11 @@ bool Keyspace::ReadArguments(const Request& request, Job* job) {
     }
     job->what = Job::What::kScan;
     job->is_continued = options.cursor != 0;
-    // COUNT is how much work a call may be, whatever then matches; but some is little anyway.
+    // COUNT bounds the entries examined, not the matches. One full page is always allowed.
     job->keys_max = static_cast<uint32_t>(std::min<int64_t>(options.count, kPageEntriesMax));
     job->look_max = std::max(job->keys_max, kPageEntries);
   } else if (name == "cluster|getkeysinslot") {
-    // The row has seen that these are numbers, and the first one a slot.
+    // The row's check has validated the slot and the count.
     const auto slot = static_cast<uint64_t>(*ParseInt64(request.args[2]));
     options.cursor = CursorAt(slot);
     options.count = std::clamp<int64_t>(*ParseInt64(request.args[3]), 0, UINT32_MAX);
@@ -167,7 +167,7 @@ bool Keyspace::PickLeasedRange(Job& job, const Turn& turn) const {
   const uint32_t first = VnodeAt(topology, job.from);
   const uint32_t replicas = turn.view->replicas();
   if (job.level.IsLocal() || job.level.Of(replicas) != replicas / 2 + 1) return false;
-  if (job.lists_doubtful) return false;  // One copy may show a deletion that is taken back.
+  if (job.lists_doubtful) return false;  // One copy may have an uncommitted delete.
   const uint32_t end_max = std::min(vnodes, first + kLeasedVnodesPerEntry * job.page_entries);
   std::string bits;
   uint32_t end = first;
@@ -185,9 +185,9 @@ bool Keyspace::PickLeasedRange(Job& job, const Turn& turn) const {
   return true;
 }
 
-// Whom to ask for which vnodes. The range has `vnodes_min` of them, and goes on as far as the same
-// nodes can be asked. On the cluster port it reaches across the vnodes of other primaries, which
-// are skipped. False if too few can be reached.
+// Chooses the next range and its replicas. The range has `vnodes_min` vnodes, and extends as far as
+// the same nodes can serve it. On the cluster port it skips the vnodes of other primaries. False if
+// too few replicas are reachable.
 bool Keyspace::PickRange(Job& job, const Turn& turn) {
   const ClusterView& view = *turn.view;
   const uint32_t vnodes = view.topology().vnode_count();
@@ -228,7 +228,7 @@ void Keyspace::Scan(Job& job, const Turn& turn) {
   const bool is_leased = PickLeasedRange(job, turn);
   if (!is_leased && !PickRange(job, turn)) return Fail(job, turn);
   if (job.open.empty() && job.what == Job::What::kRandom && !job.wrapped) {
-    // It has got behind the last slot of this node.
+    // It has passed the last slot of this node.
     job.wrapped = true;
     job.from = PositionOf(0);
     return Scan(job, turn);
@@ -249,11 +249,11 @@ void Keyspace::Scan(Job& job, const Turn& turn) {
   }
 }
 
-// --- a page, at each of those who are asked
+// --- reading a page, at a replica
 
 void Keyspace::OnScanAsk(LinkId link, ScanAsk ask, const Turn& turn) {
   ask.entries_max = std::clamp(ask.entries_max, 1u, kPageEntriesMax);
-  // Before the page is read: a group that is shown in between is then in one of the two.
+  // Collect the groups first, so that one that is applied meanwhile is in this list or the page.
   std::vector<UndecidedGroup> undecided;
   absl::flat_hash_set<const Guarded*> seen;
   for (uint32_t i = 0; i < deps_.stripes.size(); ++i) {
@@ -306,8 +306,7 @@ ScanTell Keyspace::PageOf(const AskedPage& asked, Page read) {
     Record record = HeaderOfEntry(entry).outline();
     page.items.push_back(ItemOfPage(std::move(entry.key), std::move(record)));
   }
-  // What this replica keeps without showing it may be decided already. Who puts the pages of
-  // several replicas together tells which version is the newest.
+  // An undecided group may be committed already. The coordinator merges its versions with the rest.
   for (const UndecidedGroup& group : asked.undecided) {
     for (const Guarded::Item& item : group->items) {
       const bool is_in_page =
@@ -319,7 +318,7 @@ ScanTell Keyspace::PageOf(const AskedPage& asked, Page read) {
   return page;
 }
 
-// --- pages, put together
+// --- merging pages, at the coordinator
 
 void Keyspace::OnScanTell(Peer from, ScanTell tell, const Turn& turn) {
   Job* job = TakeAnswer(from, tell.id);
@@ -361,7 +360,7 @@ void Keyspace::GoOnWithScan(Job& job, const Turn& turn) {
     job.Reply().Error(kReplyTooLarge);
     return Finish(job, turn);
   }
-  // Many a program takes an empty page for the end.
+  // Many clients mistake an empty page for the end.
   const bool looked_enough = job.looked_at >= job.look_max && turn.now_ms >= job.begun_ms + kScanMs;
   const bool enough = random ? !job.keys.empty() : job.keys.size() >= job.keys_max || looked_enough;
   if (random && !enough && job.from >= job.end && !job.wrapped) {
@@ -374,8 +373,8 @@ void Keyspace::GoOnWithScan(Job& job, const Turn& turn) {
   FinishScan(job, turn);
 }
 
-// Takes the keys that live, as far as all have told of them, and returns where that is; or a place
-// before it, as soon as there are as many as were asked for.
+// Collects the live keys in the range that all pages cover, and returns the position to continue
+// from. It stops at an earlier place once it has enough keys.
 std::string Keyspace::TakeKeys(Job& job, const Turn& turn) {
   const uint64_t flushed = deps_.flushes.flushed(job.db);
   std::string_view last = job.from;

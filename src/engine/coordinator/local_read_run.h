@@ -7,7 +7,7 @@
 // that have changed. A collection that keeps changing has a majority of all sites, so after some
 // tries the command runs as a transaction, which can hold its keys.
 //
-// Kept alive by what it waits for; of one loop.
+// Owned by its pending callbacks, on one loop.
 #ifndef KINDRED_COORDINATOR_LOCAL_READ_RUN_H_
 #define KINDRED_COORDINATOR_LOCAL_READ_RUN_H_
 

@@ -89,7 +89,7 @@ std::optional<HeldRecords> LockedRun::TakeAll(const StripeLocks::Indexes& stripe
   const auto& keys = keys_.record_keys();
   HeldRecords held;
   bool loads = false, in_flight = false;
-  // The first that has to be loaded brings the commands back here; the others come beside it.
+  // All loads run in parallel, and only the first one resumes the run.
   const auto later = [&]() -> RecordLoader::Deferred {
     if (std::exchange(loads, true)) return [](const Turn&) {};
     return [self = shared_from_this()](const Turn& then) {
@@ -114,7 +114,7 @@ std::optional<HeldRecords> LockedRun::TakeAll(const StripeLocks::Indexes& stripe
   return {};
 }
 
-// Nothing holds the keys for a worker. If they have changed, long commands run under the locks.
+// Keys are not locked while a worker runs. If they have changed, the job reruns under the locks.
 bool LockedRun::Compute(const CachedRecords& entries, const Turn& turn) {
   if (job_.needs->is_long && !job_.needs->stays_locked) {
     if (computation_ == nullptr) return false;

@@ -1,11 +1,10 @@
-// Commands on keys of several slots where this node is alone, and so has all of them. They run
-// under the locks of all stripes that their keys are of, and what they write is one batch: nobody
-// sees a part of it, not even after a crash. Scripts that take long run without locks, on what the
-// keys were, and anew if these have changed meanwhile.
+// Runs commands on keys of several slots in a cluster of one node. It locks the stripes of all keys
+// and writes one storage batch, so the result is atomic, also across a crash. A slow script runs
+// without locks on copies of the records, and runs again if they have changed.
 //
-// The job ends as kNotHere if the node is not alone any more, and as kWants if a script does.
+// The job ends as kNotHere if another node has joined, and as kWants if it has missing inputs.
 //
-// Kept alive by what it waits for; of one loop.
+// Owned by its pending callbacks, on one loop.
 #ifndef KINDRED_COORDINATOR_LOCKED_RUN_H_
 #define KINDRED_COORDINATOR_LOCKED_RUN_H_
 
@@ -54,11 +53,11 @@ class LockedRun : public std::enable_shared_from_this<LockedRun> {
  private:
   enum class Awaits : uint8_t { kNothing, kDisk, kKeys };
 
-  // Nothing: it goes on later.
+  // Returns nothing if it has to wait.
   std::optional<JobResult> RunLocked(const Turn& turn);
   bool AddChangedPages(StripeLocks::Indexes* stripes, const Turn& turn);  // false: it waits
   std::optional<HeldRecords> TakeAll(const StripeLocks::Indexes& stripes);
-  bool Compute(const CachedRecords& entries, const Turn& turn);  // false: a worker has to
+  bool Compute(const CachedRecords& entries, const Turn& turn);  // false: it needs a worker
   void ComputeOnWorker(const CachedRecords& entries, const Turn& turn);
   JobResult Write(const StripeLocks::Indexes& stripes, const CachedRecords& entries,
                   const Turn& turn);
@@ -69,10 +68,10 @@ class LockedRun : public std::enable_shared_from_this<LockedRun> {
   Job job_;
   GroupKeys keys_;
   Awaits awaits_ = Awaits::kNothing;
-  bool has_tick_ = false;  // that is to come
+  bool has_tick_ = false;  // a tick is scheduled
   uint32_t tries_ = 0;
   std::shared_ptr<Computation> computation_;
-  std::vector<Record> seen_;   // by it, if it is slow
+  std::vector<Record> seen_;   // the records that a worker was given
   AwaitedKeys::Hold awaited_;  // all keys, once one of them has had to be loaded
 };
 

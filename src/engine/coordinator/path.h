@@ -26,7 +26,7 @@ enum class Path : uint8_t {
 // `has_left`: this node is no member any more, and so is no key's primary.
 Path PathOf(const Request& request, const ClusterView& view, bool has_left, const Rules& rules);
 
-// Whether it gets what it asks for if it runs in a segment, which needs a majority of all replicas.
+// Whether a segment, which uses a majority of all replicas, preserves the command's semantics.
 bool FitsSegment(const Request& request, Path path, const ClusterView& view);
 
 }  // namespace kindred

@@ -4,7 +4,7 @@
 // A listing grows fourfold each time that a script reaches its end. So one SCAN in a script reads
 // little of a large keyspace, and a loop over all of it needs few runs.
 //
-// Kept alive by what it waits for; of one loop.
+// Owned by its pending callbacks, on one loop.
 #ifndef KINDRED_COORDINATOR_QUERY_RUN_H_
 #define KINDRED_COORDINATOR_QUERY_RUN_H_
 

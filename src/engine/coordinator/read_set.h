@@ -29,7 +29,7 @@ class ReadSet {
   void Add(const MissingInputs::Key& key, const Topology& topology);
   void MarkBlindKeys(std::span<const Job> jobs, const Rules& rules);
   void MarkOutlines(std::span<const Job> jobs, const Rules& rules, const ClusterView& view);
-  // Of the keys from this one on, which scripts have discovered.
+  // Defers the values of the discovered keys, which begin at index `first`.
   void DeferValues(size_t first, const ClusterView& view);
   // These keys become unread if they lack their values. False: none does.
   bool WantValues(std::span<const MissingInputs::Key> keys, const Topology& topology);
@@ -52,7 +52,7 @@ class ReadSet {
   }
   // Whether a record has the versions that were read. Markers do not count.
   bool Matches(size_t key, const Record& record) const;
-  // If all others are found unchanged later, the records are those of the moment when it was read.
+  // If all other keys are validated later, the records are a snapshot as of this key's read.
   bool is_read_last(size_t key) const { return read_last_ == key; }
   std::vector<size_t> Where(absl::FunctionRef<bool(size_t key)> holds) const;
 

@@ -1,7 +1,6 @@
-// How a coordinator gets the records of keys and pages that it is to compute with. Those of one
-// primary are asked for together, and a bounded number are under way at a time
-// (routing/part_sender.h). Each is what a majority holds, but they are not of one moment, and
-// nothing is held.
+// Reads the records of keys and pages for a coordinator. Requests are batched by primary, with a
+// bounded number in flight (routing/part_sender.h). Each record is read from a majority, but
+// together they are not a snapshot, and no key is locked.
 //
 // Of one loop.
 #ifndef KINDRED_COORDINATOR_RECORD_FETCH_H_
@@ -45,7 +44,7 @@ struct FetchedRecords {
   std::vector<size_t> failed_keys;  // of the read that has failed
 };
 
-// Reads on the terms of `whole`, and calls `then` once, maybe at once. `deps` outlives it.
+// Reads with the consistency and deadline of `whole`, and calls `then` once, maybe at once.
 void FetchRecords(const RecordFetch::Deps& deps, const Job& whole, RecordFetch fetch,
                   std::function<void(FetchedRecords&&, const Turn&)> then, const Turn& turn);
 

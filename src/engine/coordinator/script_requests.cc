@@ -64,7 +64,7 @@ std::string ErrorOfFlags(const ScriptRequestDeps& deps, const Request& request,
 }
 
 struct OwnedCall {
-  std::unique_ptr<const std::string> sha;  // the words see it, also after a move
+  std::unique_ptr<const std::string> sha;  // `words` points into it, also after a move
   std::unique_ptr<ScriptWords> words;
 };
 
@@ -139,7 +139,7 @@ std::shared_ptr<const Commands> LocateGroup(const ScriptRequestDeps& deps, const
       command.row = deps.commands.Find("eval");
     }
     if (command.row->kind != RowKind::kScript) continue;
-    const uint64_t own_id = id ^ (uint64_t{calls.size()} << 48);  // each draws other numbers
+    const uint64_t own_id = id ^ (uint64_t{calls.size()} << 48);  // a seed for each script
     calls.push_back(CallOfScript(deps, command, request, own_id, turn));
     command.row = &ScriptRow();
     command.args = calls.back().words->args();

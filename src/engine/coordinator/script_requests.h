@@ -1,5 +1,5 @@
-// EVAL, FCALL and their like, from the form in which clients send them to the one in which nodes
-// give them to each other (script/script_call.h). Any loop.
+// Converts EVAL, FCALL and their variants from the client's form to the one that nodes send each
+// other (script/script_call.h). Any loop.
 #ifndef KINDRED_COORDINATOR_SCRIPT_REQUESTS_H_
 #define KINDRED_COORDINATOR_SCRIPT_REQUESTS_H_
 
@@ -33,10 +33,10 @@ struct ScriptRequestDeps {
 // It reads keys that it does not name, which only a script can find: SORT with BY or GET.
 bool NeedsScript(const CommandRow& row, Args args);
 
-// What is wrong with a script that comes by itself; empty: nothing. A new one is known afterwards.
+// Validates a script call outside a MULTI, and caches a new script. Returns the error, if any.
 std::string ErrorOfScript(const ScriptRequestDeps& deps, const Request& request, const Turn& turn);
 
-// `id`: of the request, by which its scripts have other random numbers than all others.
+// `id` is the request's, and seeds the random numbers of its scripts.
 // REQUIRES: the arguments have passed their rows' checks.
 std::shared_ptr<const Commands> LocateGroup(const ScriptRequestDeps& deps, const Request& request,
                                             uint64_t id, const Turn& turn);

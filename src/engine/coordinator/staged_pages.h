@@ -33,7 +33,7 @@ class StagedPages final : public PageSource {
     size_t bytes = 0;  // about
     enum class Use : uint8_t { kRead, kCopiedNode, kCopiedValue } use = Use::kRead;
   };
-  // Numbers and bytes.
+  // Page numbers with their contents.
   using Batch = std::vector<std::pair<uint64_t, SharedBytes>>;
 
   StagedPages(const Dot& tree, size_t page_bytes) : tree_(tree), page_bytes_(page_bytes) {}
@@ -54,7 +54,7 @@ class StagedPages final : public PageSource {
   void BeginRun() { missed_ = 0; }
   // The command has run, and has written these.
   void EndRuns(PageChanges made);
-  // What is written next; empty: nothing is at hand.
+  // The next pages to write. Empty if none is in memory.
   Batch TakeBatch();
 
  private:

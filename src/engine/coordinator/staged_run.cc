@@ -157,7 +157,7 @@ void StagedRun::Fetch(Step next, Step last, const Turn& turn) {
   ReadRecords(names, wanted.front().db | kPageFlag, take, turn);
 }
 
-// It is asked for once only: a late repeat could bring back an anchor that the reaper has deleted.
+// This write is not retried: a late duplicate could restore an anchor that the reaper has deleted.
 void StagedRun::MakeAnchor(const Turn& turn) {
   const RecordKeyFields owner = *SplitRecordKey(command_->keys[result_.made.value_or(0)]);
   owner_ = owner.key;
@@ -186,7 +186,7 @@ void StagedRun::WriteBatch(const Turn& turn) {
   Ask(LocateCommand(turn.topology(), {&StageRow(), args, page_db_}), go_on, turn);
 }
 
-// A flush between the naming of the tree and its anchor leaves the anchor, but ends the tree.
+// A flush between the tree's timestamp and the anchor's write deletes the tree, but not the anchor.
 void StagedRun::ReadAnchor(const Turn& turn) {
   const auto go_on = [this](const std::vector<Record>& records, const Turn& then) {
     const bool is_there = NewestLive(records.front(), then.time_ms) != nullptr &&
@@ -265,11 +265,11 @@ void StagedRun::TryFetch(const RecordFetch& fetch, const OnRecords& then, const 
   FetchRecords(deps_.record_fetch, Part(command_, nullptr, turn), fetch, hear, turn);
 }
 
-// If not, the command has been refused.
+// If it returns false, it has failed the command.
 bool StagedRun::TriesAgain(const JobResult& result, uint32_t tries, const Turn& turn) {
   const bool lacks_quorum = result.outcome == Outcome::kUnknown || result.failure.lacks_quorum();
   if (lacks_quorum && tries + 1 < kAsksMax) return true;
-  // Whatever has become of that step, the keys are as they were.
+  // Whatever the outcome of that step, the client's keys are unchanged.
   Refuse(
       lacks_quorum ? JobResult::Failed(Failure::NoQuorum(0, job_.WriteNeed(*turn.view))) : result,
       turn);

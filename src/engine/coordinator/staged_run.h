@@ -11,7 +11,7 @@
 // is too large even for that it begins anew, a few times. What it has staged is left to the reaper,
 // also if this node dies.
 //
-// Kept alive by what it waits for; of one loop. While the command runs a worker alone has it.
+// Owned by its pending callbacks, on one loop. While the command runs, only the worker uses it.
 #ifndef KINDRED_COORDINATOR_STAGED_RUN_H_
 #define KINDRED_COORDINATOR_STAGED_RUN_H_
 
@@ -59,12 +59,12 @@ class StagedRun : public std::enable_shared_from_this<StagedRun> {
     const CompoundExecutor::Deps& compound_executor;
   };
 
-  // If `job` is refused for the pages that it would change, or they take too long, `command` is
-  // staged in its place. That does the same, and MakesCollection.
+  // Makes `job` fall back to staging `command` if it changes too many pages, or takes too long.
+  // `command` has the same effect as the job, and satisfies MakesCollection.
   static void IfTooLarge(const Deps& deps, std::shared_ptr<const Commands> command, Job* job);
 
-  // Such a one is staged without a first try. It has no source that could change, and only to
-  // parse it would hold up the primary.
+  // A large RESTORE is always staged. It has no source that could change, and parsing it would
+  // block the primary.
   static bool IsLargeRestore(const CommandRow& row, Args args);
 
   StagedRun(const Deps& deps, std::shared_ptr<const Commands> command, Job job);
@@ -90,7 +90,7 @@ class StagedRun : public std::enable_shared_from_this<StagedRun> {
   void Run(const Turn& turn);
   void RunOnWorker(Call call);
   void OnRan(const Turn& turn);
-  // Then it runs `next`; or `last` if no page is wanted.
+  // Fetches a batch of pages and runs `next`. Runs `last` instead if no page is missing.
   void Fetch(Step next, Step last, const Turn& turn);
   void FetchForRun(const Turn& turn);
   void MakeAnchor(const Turn& turn);
@@ -100,7 +100,7 @@ class StagedRun : public std::enable_shared_from_this<StagedRun> {
   bool DependsOn(size_t key) const;
   void OnCommitted(JobResult&& result, const Turn& turn);
 
-  // These repeat what finds no quorum, so it has to do no harm twice.
+  // These retry when there is no quorum, so the commands must be idempotent.
   void Ask(const std::shared_ptr<const Commands>& commands, const OnReply& then, const Turn& turn,
            uint32_t tries = 0);
   void ReadRecords(const std::vector<std::string_view>& names, uint8_t db, const OnRecords& then,

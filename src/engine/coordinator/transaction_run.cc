@@ -38,17 +38,18 @@ constexpr uint32_t kLongRestartsMax = 3;
 // After so many conflicts it locks all of its keys. After more restarts it backs off.
 constexpr uint32_t kLocksAllAfter = 2;
 constexpr uint32_t kBackoffMsMax = 32;
-// After so many it discovers no key in its own copy, and takes a wrong page for damage.
+// Numbers of conflicts. After the first, undeclared keys are no longer read from this node's copy.
+// After the second, a page that does not match its parent counts as corrupt.
 constexpr uint32_t kTrustsOwnCopyUntil = 8;
 constexpr uint32_t kWrongPagesMax = 16;
 // After its own copy has lacked the version of a long string so often, it fetches the value.
 constexpr uint32_t kFailedBorrowingsMax = 4;
 // A script that needs more runs to find its keys leaves that to dry runs
-// (coordinator/key_discovery.h). One that has begun to write gets more: while it was away others
-// would take the job that it has popped, and it would want other keys.
+// (coordinator/key_discovery.h). One that has begun to write gets more runs: without its locks,
+// others would pop the queue element that it has chosen, and it would need other keys.
 constexpr uint32_t kDiscoveriesMax = 4;
 constexpr uint32_t kDiscoveriesOfWriterMax = 32;
-// Locks last for twice the time that a worker has taken, of which so many request timeouts count.
+// Locks last for twice the worker's run time, which is capped at this many request timeouts.
 constexpr uint64_t kWorkerTimeoutsMax = 5;
 // After an attempt that was too slow, the next gets so many times what its last step has taken, up
 // to so many request timeouts.
@@ -128,7 +129,8 @@ void TransactionRun::Enter(Phase phase, std::initializer_list<Phase> from) {
 
 void TransactionRun::Ask(Part::Step step, std::vector<size_t> keys, Next next, const Turn& turn) {
   CHECK((step == Part::Step::kPrepare) == (phase_ == Phase::kPreparing));
-  // A lock needs a decision to free it. A plain read waits, which could deadlock with locks held.
+  // A lock is released through its commit record. A plain read waits, which could deadlock with
+  // locks held.
   CHECK(step == Part::Step::kPrepare || decision_.is_open() != Part::OnlyReads(step));
   if (keys.empty()) return (this->*next)({}, turn);
   asked_ms_ = turn.now_ms;
@@ -191,7 +193,7 @@ void TransactionRun::Describe(size_t key, Share::Key* share) const {
       !Sabotaged(deps_.settings.rules.keep_unchanged) || change.what == Change::What::kNone;
   if (is_checked && !reads_.is_blind(key))
     share->seen = WatchedState::Of(reads_.records()[key], computed_ms_);
-  // A page changes with its root, which tells whose it is.
+  // A page changes together with its root, so checking the root is enough.
   share->needs_room = attempt_.needs_room[key] && !IsPageKey(share->key) &&
                       (change.what == Change::What::kPut || !change.bytes.empty());
 }
@@ -226,7 +228,7 @@ bool TransactionRun::IsLeased(size_t key, const Turn& turn) const {
          deps_.own_copy.IsLeasedAs(reads_.keys()[key], reads_.records()[key], computed_ms_, turn);
 }
 
-// With locks it must not wait: those that have the room may want them.
+// Waits for admission, unless it holds locks or pauses: the admitted runs may need those keys.
 bool TransactionRun::AwaitsRoom(void (TransactionRun::*step)(const Turn&)) {
   const auto is_wide = [](const Job& job) {
     return job.needs->keys.size() > kUncountedKeysMax && job.commands->HasScripts();
@@ -289,12 +291,12 @@ void TransactionRun::OnLocked(Votes&& votes, const Turn& turn) {
   CHECK(decision_.is_open());
   for (auto& [key, record] : votes.records) {
     reads_.Set(key, std::move(record));
-    // Jobs have gathered, so the key is still in demand.
+    // Several jobs were queued, so the key is still contended.
     const std::string& name = reads_.keys()[key];
     if (jobs_.size() > 1 && deps_.contended.Has(name, turn.now_ms))
       deps_.contended.Note(name, turn.now_ms);
   }
-  // Those that it has waited for may have written its other keys, too.
+  // The previous lock holders may have written its other keys, too.
   const bool has_waited = attempt_.discoveries == 0 && reads_.size() <= kOwnKeysMax;
   for (size_t key = 0; has_waited && key < reads_.size(); ++key) {
     if (reads_.is_blind(key)) continue;
@@ -370,7 +372,7 @@ void TransactionRun::OnComputed(const Turn& turn) {
     return OnConflict({}, turn);
   }
   if (computation_->is_void()) return Discover(turn);
-  // Such as by a SET whose time is over: that deletes the key, if it exists.
+  // For example, a SET with an expiry in the past deletes the key if it exists.
   const std::vector<size_t> not_overwritten = reads_.Where([this](size_t key) {
     return reads_.is_blind(key) && computation_->changes()[key].what != Change::What::kPut;
   });
@@ -426,7 +428,7 @@ void TransactionRun::Discover(const Turn& turn) {
 
 // --- prepare, or validate
 
-// Each key was read by itself. The records are those of one moment if each is still the same later.
+// The keys were read at different times. They form a snapshot if all are unchanged (invariant 11).
 void TransactionRun::Validate(const Turn& turn) {
   if (AwaitsRoom(&TransactionRun::Validate)) return;
   Enter(Phase::kValidating, {Phase::kComputing});
@@ -462,7 +464,7 @@ void TransactionRun::OnValidated(Votes&& votes, const Turn& turn) {
   ++failed_validations_ % 2 == 1 ? Compute(turn) : OnConflict(changed, turn);
 }
 
-// One share needs no decision: its primary writes it for good.
+// A single share needs no commit record: its primary commits it in one phase.
 void TransactionRun::Prepare(const Turn& turn) {
   if (AwaitsRoom(&TransactionRun::Prepare)) return;
   Enter(Phase::kPreparing, {Phase::kComputing});
@@ -480,7 +482,8 @@ void TransactionRun::Prepare(const Turn& turn) {
   };
   const bool is_one_share = reads_.size() <= Share::kKeysMax &&
                             turn.view->CommonVnode(reads_.keys().record_keys()).has_value();
-  // A flush on the way would end a tree that was named here, and leave the share's other keys.
+  // A concurrent flush would delete a tree with an earlier timestamp, but not the share's other
+  // keys.
   const auto is_new_page = [this](size_t key) {
     return IsPageKey(reads_.keys()[key]) && reads_.records()[key].empty() &&
            !Sabotaged(deps_.settings.rules.date_new_trees);
@@ -514,13 +517,13 @@ void TransactionRun::OnPrepareVotes(Votes&& votes, const Turn& turn) {
     return Ask(Part::Step::kPrepare, std::move(unleased), &TransactionRun::OnPrepareVotes, turn);
   // Within one database, the primaries see to it that all shares are on the same side of a flush.
   if (MeetsFlush() && !std::has_single_bit(Dbs())) return RestartAfterFlush(turn);
-  // However long it has waited: to run out of time now would leave the outcome unknown.
+  // Renew the deadline, because a timeout from here on leaves the outcome unknown.
   ExtendDeadline(&terms_.deadline_ms, turn);
   if (Dismiss(IsAbandoned, NoWaitAbort(), turn) || DismissUnlocked(turn)) return Restart(turn);
   const auto hear = [self = shared_from_this()](CommitRecord::Result result, const Turn& then) {
     self->OnDecided(result, then);
   };
-  // "Done" is written only when every key is prepared, or was only read and is still leased.
+  // Invariant 12: every key is prepared, or was only read and is still leased.
   const Rules& rules = deps_.settings.rules;
   CHECK(attempt_.prepared_keys + attempt_.leased.size() == reads_.size() ||
         Excused(rules.prepare_all) || Excused(rules.check_reads));
@@ -532,7 +535,7 @@ void TransactionRun::OnPrepareVotes(Votes&& votes, const Turn& turn) {
 
 void TransactionRun::OnDecided(CommitRecord::Result result, const Turn& turn) {
   CHECK(phase_ == Phase::kDeciding);
-  // No verdict is told for a decision of unknown outcome.
+  // Invariant 13: nothing is announced if the write of the commit record has an unknown outcome.
   CHECK(decision_.is_open() == (result != CommitRecord::Result::kUnknown));
   switch (result) {
     case CommitRecord::Result::kCommitted:
@@ -562,9 +565,9 @@ void TransactionRun::AnnounceCommit(const Turn& turn) {
 
 // --- finish
 
-// To show a large transaction takes the primaries a while, in which DBSIZE would count a part of it
-// and other commands might time out. So the client is answered after a DBSIZE, which reaches each
-// primary behind the verdict. The transaction is committed, whatever comes of that.
+// The primaries apply a large transaction gradually. Meanwhile DBSIZE would count a part of it, and
+// other commands might time out. So the reply waits for a DBSIZE, which reaches each primary after
+// the verdict. The transaction is committed even if that fails.
 void TransactionRun::AwaitPrimaries(const Turn& turn) {
   CHECK(phase_ == Phase::kCommitted);
   const std::string_view args[] = {"dbsize"};
@@ -578,7 +581,7 @@ void TransactionRun::AwaitPrimaries(const Turn& turn) {
 }
 
 void TransactionRun::Finish(const Turn& turn) {
-  // What has written is either committed, or was one share without a decision.
+  // A transaction that writes has committed by now, in two phases or in one.
   CHECK(phase_ == Phase::kValidating || !decision_.is_open());
   Enter(Phase::kEnded, {Phase::kValidating, Phase::kPreparing, Phase::kCommitted});
   ReleaseReadKeys(turn);
@@ -658,7 +661,7 @@ void TransactionRun::RestartAfterFlush(const Turn& turn) {
 
 void TransactionRun::OnConflict(std::span<const size_t> keys, const Turn& turn) {
   if (MeetsFlush()) return RestartAfterFlush(turn);
-  // A blind share has waited in vain, most likely in a circle through another key of this run.
+  // A blind write timed out on a lock, most likely in a deadlock through another key of this run.
   const auto is_blind = [this](size_t key) { return reads_.is_blind(key); };
   if (std::ranges::any_of(keys, is_blind)) {
     for (const size_t key : reads_.Where(is_blind))
@@ -669,14 +672,13 @@ void TransactionRun::OnConflict(std::span<const size_t> keys, const Turn& turn) 
     if (!is_blind(key)) reads_.Forget(key);
   }
   ++conflicts_;
-  // Others have got on, so the cluster works, and to wait for them is no reason to fail.
+  // A conflict shows that others make progress, so the wait does not count towards the timeout.
   if (restarts_ < Computation::kTriesMax) ExtendDeadline(&terms_.deadline_ms, turn);
   Dismiss(IsNoWait, NoWaitAbort(), turn);
   Restart(turn);
 }
 
-// The own copy is behind or ahead of the primary's. If that happens again, a lock keeps the key
-// still.
+// This node's copy has another version than the primary's. The second time, the key is locked.
 void TransactionRun::OnNotBorrowed(std::span<const size_t> keys, const Turn& turn) {
   if (++failed_borrowings_ > 1) return OnConflict(keys, turn);
   for (const size_t key : keys) {
@@ -686,7 +688,7 @@ void TransactionRun::OnNotBorrowed(std::span<const size_t> keys, const Turn& tur
   Restart(turn);
 }
 
-// Whatever has become of the share, it is aborted with the others, so nothing was done.
+// The share is aborted with the others even if it was prepared, so the attempt has no effect.
 void TransactionRun::OnFailure(const JobResult& result, std::span<const size_t> keys,
                                const Turn& turn) {
   const bool is_unknown = result.outcome == Outcome::kUnknown;
@@ -743,8 +745,8 @@ void TransactionRun::Restart(const Turn& turn) {
   if (jobs_.empty()) return;
   if (++restarts_ >= (jobs_.front().needs->is_slow ? Computation::kTriesMax : kRestartsMax))
     return Fail(JobResult::Failed({FailureReason::kContended}), turn);
-  // A name that a script has built from a counter is another's by now, and to queue for it would
-  // only take time. A key that is found a second time stays.
+  // Forget the discovered keys: a name that a script built from a counter will differ in the next
+  // attempt. A key that is discovered a second time stays.
   std::erase_if(attempt_.found,
                 [this](const MissingInputs::Key& key) { return dropped_.contains(key); });
   for (const MissingInputs::Key& key : attempt_.found) {

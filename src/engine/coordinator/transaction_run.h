@@ -1,14 +1,13 @@
-// The coordinator of two-phase commit (state/decisions.h). It runs jobs that no primary can: their
-// keys are of several vnodes, or there are none, or a script among them takes too long for a loop,
-// or they are blocking pops. The jobs run back to back, and commit together.
+// The coordinator of two-phase commit (docs/internals/protocol.md, which numbers the invariants).
+// It runs the jobs that no single primary can: those with keys in several vnodes or without keys,
+// slow scripts, and blocking pops. The jobs run back to back, and commit together.
 //
 //   read, lock, compute -> prepare -> decide -> finish
 //     ^               \--> validate ----------/
 //     \--- restart, after a conflict or an unknown outcome
 //
-// Read. Contended keys are locked. Others come from this node's copy where it has one, since they
-// are checked later. So a key that a job discovers, or a page that it changes, mostly joins at
-// once.
+// Read. Contended keys are locked. Others are read optimistically from this node's copy, if it has
+// one, and validated later. So an undeclared key or a page usually costs no round trip.
 //
 // Prepare. A key that is only read needs no share if this node's lease covers it. It is checked
 // when all shares are prepared, as Silo validates its read set (Tu et al., SOSP 2013). Jobs that
@@ -20,7 +19,7 @@
 // Each job has its own reply. One whose key cannot be read or written is refused, and one whose
 // script wants more than a few keys ends as kWants; the others go on without it.
 //
-// Kept alive by the one step that it waits for; of one loop.
+// Owned by the callback of its pending step, on one loop.
 #ifndef KINDRED_COORDINATOR_TRANSACTION_RUN_H_
 #define KINDRED_COORDINATOR_TRANSACTION_RUN_H_
 
@@ -113,7 +112,7 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
   void Pause(const Turn& turn);
   void OnPauseRefused(const Turn& turn);
   void OnPaused(Votes&& votes, const Turn& turn);
-  // The primaries of `validated` are told by the validation.
+  // Resumes the paused writes, except at the primaries of `validated`, where validation does that.
   void Resume(std::span<const size_t> validated, const Turn& turn);
   std::optional<Record> DiscoverOwn(Job& job, const MissingInputs::Key& key,
                                     const std::string& record_key, const Turn& turn);
@@ -154,7 +153,7 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
   void OnFailure(const JobResult& result, std::span<const size_t> keys, const Turn& turn);
   void RestartWithMoreTime(const Turn& turn);
   void OnFull(std::span<const size_t> keys, const Turn& turn);
-  // Aborts and ends the jobs that leave. False: none does.
+  // If `leaves` selects any job, aborts the attempt, fails those jobs and returns true.
   bool Dismiss(absl::FunctionRef<bool(const Job&)> leaves, const JobResult& refusal,
                const Turn& turn);
   void Restart(const Turn& turn);
@@ -164,7 +163,7 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
   const Admit admit_;
   std::shared_ptr<const size_t> ticket_;
   std::vector<Job> jobs_;                  // that have not ended
-  Job terms_;                              // of its parts
+  Job terms_;                              // the consistency and deadline of its requests
   const uint64_t writer_ = terms_.writer;  // of its jobs
   ReadSet reads_;
   CommitRecord decision_{deps_.commit_record};
@@ -183,7 +182,7 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
   // Of the last run of the commands.
   std::shared_ptr<Computation> computation_;
   uint64_t computed_ms_ = 0;  // by Turn::time_ms
-  uint64_t worker_ms_ = 0;    // how long it took beside the loop
+  uint64_t worker_ms_ = 0;    // how long it took on a worker
 
   struct {
     std::vector<size_t> to_lock;

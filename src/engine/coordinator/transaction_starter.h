@@ -1,9 +1,9 @@
-// Starts the transactions that have got their keys (coordinator/group_queue.h). Small ones that
-// have nothing to do with each other wait for the end of the turn and start as one TransactionRun:
-// they share its decision, which is a replicated write, and the verdict to all nodes.
+// Starts the transactions that have left the queue (coordinator/group_queue.h). Small, independent
+// ones wait for the end of the turn and start as one TransactionRun. They share one write of a
+// commit record, and one announcement of the outcome.
 //
-// Who shares a run waits for its slowest part. So these start by themselves: what only reads, and
-// what has a key that others compete for, or that lacks a majority.
+// A shared run is as slow as its slowest participant. So a job starts alone if it only reads, or if
+// one of its keys is contended or lacks a majority.
 //
 // Admission control cannot count the keys that scripts discover. A run with many of them waits here
 // for room, before it locks or prepares anything.
@@ -42,7 +42,7 @@ class TransactionStarter {
   // Jobs that have to run together. Ends each of them, maybe at once.
   void Start(std::vector<Job> jobs, const Turn& turn);
 
-  // A number of discovered keys, which take up room for as long as it lives.
+  // A number of discovered keys, which count towards the limit while the ticket exists.
   using Ticket = std::shared_ptr<const size_t>;
   // False: there is no room now, and `then` runs when there is.
   bool Admit(const Ticket& ticket, Waits::Then then);

@@ -32,8 +32,8 @@ bool IsReadOfOneKey(const Commands& commands) {
 
 }  // namespace
 
-// Of two nodes that go by different topologies one may have been restarted before the cluster that
-// it had joined was on its disk: it is no member yet, and has none of the keys.
+// The two nodes may disagree on membership. One that restarted before it had stored the topology
+// that it joined is not a member yet, and has none of the keys.
 void ForwardReceiver::OnForward(Peer from, LinkId link, const Forward& forward,
                                 std::optional<uint64_t> relay_to, const Turn& turn) {
   deps_.frames.RunFrames(turn);
@@ -43,7 +43,7 @@ void ForwardReceiver::OnForward(Peer from, LinkId link, const Forward& forward,
     return deps_.timings.Probe(from, turn);
   }
   std::optional<Job> job = JobOf(forward, deps_.commands, turn.topology(), turn.now_ms);
-  // What this node names from now on is later than when the commands were sent.
+  // Advance the HLC past the time at which the commands were sent.
   const uint64_t sent = std::max(forward.once.sent, forward.attempt.since);
   const bool is_understood = job.has_value() &&
                              turn.view->CommonVnode(job->commands->keys).has_value() &&
@@ -61,7 +61,7 @@ void ForwardReceiver::OnForward(Peer from, LinkId link, const Forward& forward,
   RunForPeer(*std::move(job), turn);
 }
 
-// If the frame is not taken, each of its commands gets the answer that it would get by itself.
+// If the frame cannot run as a batch, each of its commands is handled separately.
 void ForwardReceiver::OnForwardFrame(Peer from, LinkId link, const ForwardFrame& frame,
                                      const Turn& turn) {
   if (RoomNow(deps_.eviction, deps_.stripes) != Eviction::Room::kNone) room_wait_.Reset();
@@ -78,7 +78,7 @@ void ForwardReceiver::RunForPeer(Job job, const Turn& turn) {
 void ForwardReceiver::Relay(Job job, uint64_t to, const Turn& turn) {
   const std::optional<Peer> peer = turn.view->PeerNumbered(to);
   if (peer.value_or(kSelf) != kSelf) return deps_.router.RelayForPeer(std::move(job), *peer, turn);
-  // Each node takes some time off, so that a read cannot go round for ever.
+  // Each hop shortens the deadline, so that a read cannot circulate forever.
   job.deadline_ms -= deps_.settings.request_timeout_ms / 10;
   const bool may_read =
       peer.has_value() && IsReadOfOneKey(*job.commands) && job.deadline_ms > turn.now_ms;

@@ -50,7 +50,7 @@ class ForwardReceiver {
                  const Turn& turn);
 
   void OnForwardFrame(Peer from, LinkId link, const ForwardFrame& frame, const Turn& turn);
-  // When there is room for it under maxmemory.
+  // Runs the job as soon as there is room for it under maxmemory.
   void RunForPeer(Job job, const Turn& turn);
   void OnTick(const Turn& turn);
 
