@@ -50,6 +50,15 @@ class TransactionStory : public CommandCluster {
     return count;
   }
 
+  // B coordinates a DEL, which stops when A and C both have both shares.
+  Answer PrepareDelete() {
+    Run(kB, {"mset", "k", "v", "color", "v"});
+    auto del = Start(kB, {"del", "k", "color"});
+    while (SharesKeptBy(kA) + SharesKeptBy(kC) < 4 && nodes.DeliverNext()) continue;
+    EXPECT_EQ(SharesKeptBy(kA) + SharesKeptBy(kC), 4u);
+    return del;
+  }
+
   std::vector<Part> PartsAt(size_t node) const {
     std::vector<Part> parts;
     for (const Forward& each : Arrived<Forward>(node)) {
@@ -97,6 +106,37 @@ TEST(Transaction, NoShareOutlivesItsCommit) {
     story.nodes.Restart(story.kA);
     EXPECT_EQ(story.SharesKeptBy(story.kA) == 0, has_rule);
   }
+}
+
+TEST(Transaction, AScanListsAKeyWhosePreparedDeleteIsLaterAborted) {
+  for (const bool has_rule : {true, false}) {
+    TransactionStory story({.rules = {.scan_outcomes = has_rule}});
+    story.PrepareDelete();
+    story.nodes.Crash(story.kB);
+    const std::string listed = has_rule ? "*1\r\n$1\r\nk\r\n" : "*0\r\n";
+    EXPECT_EQ(story.Run(story.kA, {"keys", "k"}), listed);
+    EXPECT_EQ(story.Run(story.kC, {"scan", "0", "match", "k"}), "*2\r\n$1\r\n0\r\n" + listed);
+    EXPECT_EQ(story.SharesKeptBy(story.kA), 2u) << "the scans neither abort it nor wait";
+    EXPECT_EQ(story.Run(story.kA, {"get", "k"}), "$1\r\nv\r\n");
+  }
+}
+
+TEST(Transaction, AScanOmitsADeletedKeyBeforeItsReplicasHearOfTheCommit) {
+  TransactionStory story;
+  const auto del = story.PrepareDelete();
+  story.nodes.LoseIf([](const SmallCluster::Flying& each) { return each.message.Is<Verdict>(); });
+  EXPECT_EQ(story.Await(del), ":2\r\n");
+  story.nodes.Crash(story.kB);
+  EXPECT_EQ(story.Run(story.kA, {"keys", "*"}), "*0\r\n");
+  EXPECT_EQ(story.SharesKeptBy(story.kA) + story.SharesKeptBy(story.kC), 4u);
+}
+
+TEST(Transaction, AScanListsAKeyIfTheOutcomeOfItsDeleteCannotBeRead) {
+  TransactionStory story;
+  story.PrepareDelete();
+  story.nodes.Crash(story.kB);
+  story.nodes.LoseIf([](const SmallCluster::Flying& each) { return each.message.Is<Tell>(); });
+  EXPECT_EQ(story.Await(story.Start(story.kA, {"keys", "k"})), "*1\r\n$1\r\nk\r\n");
 }
 
 // Time stands still, so no timeout ends a deadlock.

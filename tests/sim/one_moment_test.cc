@@ -298,7 +298,9 @@ std::string ScriptStallsWithTheLock(uint64_t seed, const Rules& rules) {
 
 // A DEL is prepared, and will be aborted because its coordinator has died.
 std::string ScriptFlushesBehindADeleteInDoubt(uint64_t seed, const Rules& rules) {
-  MomentStory story(seed, Operator::Servers(3, rules));
+  Rules trusts_shares = rules;
+  trusts_shares.scan_outcomes = false;  // That rule alone would have the keys listed, too.
+  MomentStory story(seed, Operator::Servers(3, trusts_shares));
   const std::string one = story.KeyWithPrimary(0), other = story.KeyWithPrimary(1);
   story.op.Ask(2, {"mset", one, "1", other, "1"});
   story.op.Wait(0.05);

@@ -124,6 +124,27 @@ void Concluder::Decide(const std::string& decision, const Turn& turn) {
                        {.when_durable = true}, hear, turn);
 }
 
+void Concluder::ReadOutcome(const std::string& decision, const OnOutcome& then, const Turn& turn) {
+  SLOW_CHECK(Stripe::Mutex::IsNoneHeld());
+  if (!SplitRecordKey(decision).has_value()) return then(false, turn);
+  if (const std::optional<bool> known = deps_.decisions.Find(decision)) return then(*known, turn);
+  Job read{.commands = CommandOnRecord(turn.topology(), RecordRow(), decision),
+           .deadline_ms = turn.DeadlineMs(deps_.settings.doubt_ms)};
+  read.consistency.strict = true;
+  read.then = [this, decision, then](JobResult&& result, const Turn& later) {
+    Record record;
+    const Version* const stored =
+        RecordOfReply(result.reply, &record) ? NewestLive(record, later.time_ms) : nullptr;
+    // The verdict may have arrived meanwhile.
+    if (stored == nullptr || !SaysDone(stored->payload.str()))
+      return then(deps_.decisions.Find(decision).value_or(false), later);
+    // This node's copy may be part of the majority.
+    deps_.waits.UntilDurable(
+        result.after, [then](const Turn& synced) { then(true, synced); }, later);
+  };
+  deps_.reader.Read(std::move(read), turn);
+}
+
 void Concluder::OnUnanswered(const std::string& decision, const Turn& turn) {
   const ClusterView& view = *turn.view;
   const ReplicaSet& replicas = view.ReplicasOf(view.VnodeOfRecordKey(decision));

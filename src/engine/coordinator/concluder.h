@@ -7,6 +7,7 @@
 #define KINDRED_COORDINATOR_CONCLUDER_H_
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <set>
 #include <string>
@@ -48,6 +49,10 @@ class Concluder {
   // Writes "abort" to a commit record unless it exists, and calls OnVerdict with the stored
   // outcome, maybe at once.
   void Decide(const std::string& decision, const Turn& turn);
+  // Reads a commit record. Unlike Decide, it neither aborts the transaction nor waits for it.
+  // `then` may run at once. It gets false also if no majority answers within doubt_ms.
+  using OnOutcome = std::function<void(bool is_committed, const Turn&)>;
+  void ReadOutcome(const std::string& decision, const OnOutcome& then, const Turn& turn);
   // Applies the outcome of a transaction.
   void OnVerdict(const Verdict& verdict, const Turn& turn);
   void OnTick(const Turn& turn);

@@ -162,6 +162,11 @@ class Keyspace {
     ScanAsk ask;
     std::vector<UndecidedGroup> undecided;  // with keys in its range, when it was asked for
   };
+  // A page that has been read, and waits for the outcomes of transactions that delete keys in it.
+  struct PendingPage {
+    ScanTell tell;
+    std::map<std::string, std::vector<ScanTell::Item>> prepared_deletes = {};  // by commit record
+  };
   // A count that waits for transactions, whose clients may have been answered before it was asked.
   struct AskedCount {
     LinkId link = 0;
@@ -201,9 +206,10 @@ class Keyspace {
   void Scan(Job& job, const Turn& turn);
   bool PickLeasedRange(Job& job, const Turn& turn) const;
   static bool PickRange(Job& job, const Turn& turn);
-  static ScanTell PageOf(const AskedPage& asked, Page read);
+  PendingPage PageOf(const AskedPage& asked, Page read, const Turn& turn) const;
   // A page of our own store: for a job of ours, or for a peer that asked.
   void OnScanned(const AskedPage& asked, Page read, const Turn& turn);
+  void SendPage(LinkId link, ScanTell page, const Turn& turn);
   void GoOnWithScan(Job& job, const Turn& turn);
   std::string TakeKeys(Job& job, const Turn& turn);
   void FinishScan(Job& job, const Turn& turn);

@@ -1,6 +1,8 @@
 // SCAN, CLUSTERSCAN, KEYS, CLUSTER GETKEYSINSLOT and RANDOMKEY: ranges of the ring, read at a
 // majority of their replicas, page by page.
 #include <algorithm>
+#include <iterator>
+#include <memory>
 #include <utility>
 
 #include "absl/container/flat_hash_set.h"
@@ -278,16 +280,33 @@ void Keyspace::OnScanAsk(LinkId link, ScanAsk ask, const Turn& turn) {
   deps_.waits.UntilScanned(std::move(scan), std::move(on_page), turn);
 }
 
+// A prepared delete counts only if it is committed. Otherwise it would hide a key that an abort
+// leaves in place. Ignoring it would list a key whose deletion may have been acknowledged.
 void Keyspace::OnScanned(const AskedPage& asked, Page read, const Turn& turn) {
   const LinkId link = asked.link;
-  ScanTell page = PageOf(asked, std::move(read));
+  PendingPage page = PageOf(asked, std::move(read), turn);
+  if (page.prepared_deletes.empty()) return SendPage(link, std::move(page.tell), turn);
+  const auto tell = std::make_shared<ScanTell>(std::move(page.tell));
+  const auto awaited = std::make_shared<size_t>(page.prepared_deletes.size());
+  for (auto& [decision, deletes] : page.prepared_deletes) {
+    auto add = [this, link, tell, awaited, items = std::move(deletes)](bool is_committed,
+                                                                       const Turn& then) {
+      if (is_committed) std::ranges::copy(items, std::back_inserter(tell->items));
+      if (--*awaited == 0) SendPage(link, std::move(*tell), then);
+    };
+    deps_.concluder.ReadOutcome(decision, std::move(add), turn);
+  }
+}
+
+void Keyspace::SendPage(LinkId link, ScanTell page, const Turn& turn) {
   if (link == kOwnJob) return OnScanTell(kSelf, std::move(page), turn);
   turn.out->answers.push_back({link, 0, std::move(page)});
 }
 
-ScanTell Keyspace::PageOf(const AskedPage& asked, Page read) {
+Keyspace::PendingPage Keyspace::PageOf(const AskedPage& asked, Page read, const Turn& turn) const {
   const ScanAsk& ask = asked.ask;
-  ScanTell page{ask.id, {}, {}};
+  PendingPage pending{.tell = {ask.id, {}, {}}};
+  ScanTell& page = pending.tell;
   if (!read.next.empty()) {
     // Pages end between two places, because that is what a cursor can say; a place with a page's
     // worth of keys is cut.
@@ -312,10 +331,15 @@ ScanTell Keyspace::PageOf(const AskedPage& asked, Page read) {
       const bool is_in_page =
           item.key >= ask.from && item.key < until && FlaggedDbOf(item.key) == ask.db;
       if (!is_in_page || item.is_marker()) continue;
-      page.items.push_back(ItemOfPage(item.key, RecordOf(item)));
+      Record record = RecordOf(item);
+      const bool is_prepared_delete = !group->decision.empty() &&
+                                      NewestLive(record, turn.time_ms) == nullptr &&
+                                      !Sabotaged(deps_.settings.rules.scan_outcomes);
+      auto& items = is_prepared_delete ? pending.prepared_deletes[group->decision] : page.items;
+      items.push_back(ItemOfPage(item.key, std::move(record)));
     }
   }
-  return page;
+  return pending;
 }
 
 // --- merging pages, at the coordinator

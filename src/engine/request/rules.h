@@ -215,6 +215,7 @@ struct Rules {
   Rule pauses_end = true;            // also if their reader is gone
   Rule scan_leased = true;           // a scan reads the own copy alone only under a lease,
   Rule scan_whole = true;            // and only of vnodes that are validated as a whole
+  Rule scan_outcomes = true;         // a prepared delete hides its key only if it is committed
   Rule discover_listed = true;       // a key joins a script's run only if its listings agree
 
   // Flushes and swaps (tests/sim/one_moment_test.cc).
