@@ -22,6 +22,7 @@
 namespace kindred {
 
 class JobIds;
+class KeyReader;
 class OwnCopy;
 class Primaries;
 class RecordLoader;
@@ -37,6 +38,7 @@ class Participant {
     JobIds& ids;
     RecordLoader& loader;
     OwnCopy& own_copy;
+    KeyReader& reader;
   };
   // Gets a share that leaves the pass.
   using RunShare = std::function<void(Job job, const Turn& turn)>;
