@@ -22,7 +22,6 @@
 namespace kindred {
 
 class JobIds;
-class KeyReader;
 class OwnCopy;
 class Primaries;
 class RecordLoader;
@@ -38,7 +37,6 @@ class Participant {
     JobIds& ids;
     RecordLoader& loader;
     OwnCopy& own_copy;
-    KeyReader& reader;
   };
   // Gets a share that leaves the pass.
   using RunShare = std::function<void(Job job, const Turn& turn)>;

@@ -48,7 +48,6 @@
 
 namespace kindred {
 
-class KeyReader;
 class OwnCopy;
 class Participant;
 
@@ -72,7 +71,6 @@ class Router {
     RecordLoader& loader;
     PeerTimings& timings;
     OwnCopy& own_copy;
-    KeyReader& reader;  // is constructed later
   };
   explicit Router(const Deps& deps);
   ~Router();
