@@ -60,10 +60,21 @@ class BusyKeys : public World {
 
   void RunFor(uint64_t ms) { RunUntil(now_us() + 1000 * ms); }
   void Add(Client client, size_t index, uint64_t rest_us = 200) {
-    After(1 + random().Below(rest_us), [=, this] { Send(client, index, rest_us); });
+    if (rest_us > 0)
+      After(1 + random().Below(rest_us), [=, this] { Send(client, index, rest_us); });
   }
   void AddEverywhere(Client client, uint64_t rest_us = 200) {
     for (size_t index = 0; index < size(); ++index) Add(client, index, rest_us);
+  }
+  // Most likely of every key. These clients send nothing further.
+  void SendGets(size_t index) {
+    for (size_t i = 0; i < 3 * keys_; ++i) Send(Client::kGet, index, 0);
+  }
+  // A server has no lease for a while after a slow sync, or when a renewal is late.
+  void EndLeases() {
+    for (size_t index = 0; index < size(); ++index) {
+      if (can_serve(index)) node(index).shared().leases().Suspend(UINT64_MAX);
+    }
   }
   // Grants and leases are then in place, and the keys are known to be contended.
   void WarmUp() {
@@ -137,9 +148,8 @@ class BusyKeys : public World {
   bool has_ended_ = false;
 };
 
-std::string ReadBusyKeysInTwoRounds(uint64_t seed, const Rules& rules) {
+std::string ReadInTwoRounds(BusyKeys& world, uint64_t seed) {
   using enum BusyKeys::Client;
-  BusyKeys world(seed, HealthyServersOf(seed % 2 == 0 ? 3 : 5, rules), 20);
   const BusyKeys::Client reader = seed % 3 == 0 ? kScript : kMget;
   for (const auto client : {kAppend, kAppend, reader}) world.AddEverywhere(client);
   world.WarmUp();
@@ -153,6 +163,20 @@ std::string ReadBusyKeysInTwoRounds(uint64_t seed, const Rules& rules) {
   if (rounds > 2 * (reads.done + world.size()))
     return std::to_string(rounds) + " rounds for " + std::to_string(reads.done) + " reads";
   return world.Finish();
+}
+
+std::string ReadBusyKeysInTwoRounds(uint64_t seed, const Rules& rules) {
+  BusyKeys world(seed, HealthyServersOf(seed % 2 == 0 ? 3 : 5, rules), 20);
+  return ReadInTwoRounds(world, seed);
+}
+
+// With two loops, a resumed write could overtake the quorum read on another lane.
+std::string ReadBusyKeysWithoutLeases(uint64_t seed, const Rules& rules) {
+  WorldOptions options = HealthyServersOf(5, rules);
+  options.loops = seed % 2 == 0;
+  BusyKeys world(seed, options, 50);
+  world.EndLeases();
+  return ReadInTwoRounds(world, seed);
 }
 
 // In these two no pause runs out, so a write that is stuck stands out from one that is slow.
@@ -191,7 +215,13 @@ std::string ReadBusyKeysSlowly(uint64_t seed, const Rules& rules) {
   world.SetLinkFault(0, 2, {.delay_us = 70'000});
   world.SetLinkFault(1, 2, {.delay_us = 10'000});
   for (size_t i = 0; i < 5; ++i) world.AddEverywhere(kGet, 10'000);
-  world.RunFor(500);
+  for (size_t ms = 0; ms < 500; ++ms) {
+    // The reader has just got its records, and has marked its own copies as decided.
+    const bool validates = std::exchange(world.parts[Part::Step::kRead], 0) > 0;
+    if (validates) world.SendGets(0);
+    world.RunFor(1);
+    if (validates) world.SendGets(2);
+  }
   return world.Finish();
 }
 
@@ -326,6 +356,11 @@ TEST(WideReads, BusyKeysTakeTwoRoundsAndNobodyStalls) {
   }
 }
 
+TEST(WideReads, BusyKeysTakeTwoRoundsWithoutLeases) {
+  for (uint64_t seed = 1; seed <= 4; ++seed)
+    EXPECT_EQ(ReadBusyKeysWithoutLeases(seed, {}), "") << seed;
+}
+
 TEST(WideReads, BusyKeysAreStrictlySerializableUnderFaults) {
   using enum BusyKeys::Client;
   size_t pauses = 0;
@@ -340,6 +375,7 @@ TEST(WideReads, BusyKeysAreStrictlySerializableUnderFaults) {
     for (size_t i = 0; i < 3; ++i) {
       for (const auto client : {kAppend, kMget, kGet}) world.AddEverywhere(client, 20'000);
       world.Add(kAppendToTwo, i, 200'000);
+      if (i > 0 && seed % 7 < 2) world.EndLeases();
       world.RunFor(400);
     }
     world.Heal();
@@ -387,6 +423,9 @@ TEST(WideReadsSabotage, PausesLast) {
 }
 TEST(WideReadsSabotage, PausesAreTrusted) {
   EXPECT_TRUE(IsCaughtWithin(20, &Rules::validate_paused, ReadBusyKeysSlowly));
+}
+TEST(WideReadsSabotage, ValidationQueuesBehindPausedWrites) {
+  EXPECT_TRUE(IsCaughtWithin(10, &Rules::validate_by_quorum, ReadBusyKeysWithoutLeases));
 }
 TEST(WideReadsSabotage, AnyOwnCopyIsTakenForDecided) {
   EXPECT_TRUE(IsCaughtWithin(40, &Rules::settle_told, ReadBusyKeysSlowly));

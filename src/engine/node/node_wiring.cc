@@ -96,7 +96,7 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
                  step_joiner_, shared.decisions()}),
       router_({shared.settings(), shared.store(), shared.stripes(), shared.primaries(),
                shared.clock(), shared.cluster(), shared.timeout_extension(), shared.disk(),
-               shared.counters(), ids_, waits_, loader_, timings_, own_copy_}),
+               shared.counters(), ids_, waits_, loader_, timings_, own_copy_, reader_}),
       replies_(shared.store(), shared.clock()),
       frame_router_(
           {shared.settings(), shared.commands(), shared.stripes(), shared.primaries(),

@@ -102,7 +102,7 @@ bool ReadPauses::AwaitsReaders(OperationBatch& batch, const Turn& turn) {
   return true;
 }
 
-// Without a lease, a reader has to queue behind the writes that it has paused.
+// A read that runs as a job has to queue behind the paused writes.
 void ReadPauses::MakeWayFor(const Operation& operation) {
   const Commands& commands = *operation.job.commands;
   if (paused_batches_.empty() || !commands.decision.empty() || !commands.ReadRecords()) return;

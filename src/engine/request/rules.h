@@ -208,6 +208,7 @@ struct Rules {
   // Reads of many keys (tests/sim/wide_reads_test.cc).
   Rule pause_writes = true;          // a reader of contended keys pauses their writes,
   Rule validate_paused = true;       // and still validates what it has read
+  Rule validate_by_quorum = true;    // without a lease by a quorum read, ahead of those writes
   Rule settle_told = true;           // the own copy is decided only if it is what the primary told
   Rule readers_in_order = true;      // a reader waits for no later one,
   Rule readers_give_way = true;      // nor for a transaction

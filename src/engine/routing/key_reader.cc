@@ -120,6 +120,7 @@ struct KeyReader::Reading {
   uint8_t attempt = 0;
   uint8_t page_runs = 0;       // that have missed pages
   bool stays_on_loop = false;  // however long it takes
+  bool may_ask_primary = true;
   std::optional<QuorumRead> read;
   uint64_t hedge_at_ms = 0;
   std::unique_ptr<HintedRead> hinted;
@@ -133,10 +134,12 @@ struct KeyReader::Reading {
 KeyReader::KeyReader(const ReadDeps& deps) : deps_(deps), readings_(deps.ids) {}
 KeyReader::~KeyReader() = default;
 
-void KeyReader::Read(Job&& job, const Turn& turn) {
+void KeyReader::Read(Job&& job, const Turn& turn, bool may_ask_primary) {
   CHECK(job.commands->list.size() == 1);
   CHECK(job.commands->keys.size() == 1);
-  Begin(readings_.Add(std::move(job), For::kJob), turn);
+  Reading& reading = readings_.Add(std::move(job), For::kJob);
+  reading.may_ask_primary = may_ask_primary;
+  Begin(reading, turn);
 }
 
 void KeyReader::Adopt(Job&& job, uint64_t id, const ReplicaSet& replicas, Peer replica,
@@ -381,6 +384,7 @@ void KeyReader::AnswerOnWorker(Reading& reading, const Record& record, uint64_t 
 }
 
 void KeyReader::AskPrimary(Reading& reading, const Turn& turn, bool delegates, Peer site_replica) {
+  if (!reading.may_ask_primary) return Refuse(reading, 0, turn);
   reading.awaits = Awaits::kPrimary;
   const auto on_confirmed = [this, id = reading.id](JobResult&& result, const Turn& then) {
     if (result.outcome == Outcome::kNotHere) return Begin(readings_.At(id), then);

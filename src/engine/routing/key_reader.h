@@ -30,8 +30,9 @@ class KeyReader {
   explicit KeyReader(const ReadDeps& deps);
   ~KeyReader();
 
+  // Without `may_ask_primary`, a read that would have to queue at the primary is refused.
   // REQUIRES: it is one command that reads one key.
-  void Read(Job&& job, const Turn& turn);
+  void Read(Job&& job, const Turn& turn, bool may_ask_primary = true);
   // Has the primary commit the key's newest version, asynchronously.
   void Confirm(const std::string& record_key, const Turn& turn);
   // Reads a key at all replicas that can be reached, so that they are equal afterwards.

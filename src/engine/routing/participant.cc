@@ -12,6 +12,7 @@
 #include "primary/primaries.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
+#include "routing/key_reader.h"
 #include "routing/own_copy.h"
 
 namespace kindred {
@@ -74,8 +75,12 @@ void Participant::Run(const Job& job, uint64_t request, const Turn& turn) {
 
   std::unique_lock in_order(deps_.primaries.arrival_mutex(), std::defer_lock);
   if (part.step == Part::Step::kLock) in_order.lock();
-  for (const size_t index : leaving) RunAsJob(job, ballot, index, turn);
-  if (part.step == Part::Step::kRead && part.ticket != 0) Resume(part.ticket, turn);
+  const bool has_paused = part.step == Part::Step::kRead && part.ticket != 0;
+  const bool by_quorum = has_paused && MayReadByQuorum(turn);
+  ballot.resumes = by_quorum;  // a job would wait for its own pause
+  for (const size_t index : leaving)
+    by_quorum ? ReadByQuorum(job, ballot, index, turn) : RunAsJob(job, ballot, index, turn);
+  if (has_paused && !ballot.resumes) Resume(part.ticket, turn);
   AnswerIfComplete(ballot, turn);
 }
 
@@ -134,6 +139,7 @@ void Participant::OnPaused(Ballot& ballot, uint32_t index, Outcome outcome, cons
 }
 
 void Participant::Resume(uint64_t ticket, const Turn& turn) {
+  SLOW_CHECK(Stripe::Mutex::IsNoneHeld());
   for (uint32_t stripe = 0; stripe < deps_.stripes.size(); ++stripe) {
     std::lock_guard lock(deps_.stripes[stripe].mutex());
     deps_.primaries[stripe].Resume(ticket, turn);
@@ -154,6 +160,42 @@ bool Participant::TryPrepareShare(const Job& job, const Ballot& ballot, const Lo
   }
   return deps_.primaries[share.stripe].fast_path().TryPrepareShare(
       job, keys, EntryId(ballot.id, share.index), held.entries(), share.vnode, turn);
+}
+
+// It stands in for a lease read. During a flush only a job will do, as that waits for the flush.
+bool Participant::MayReadByQuorum(const Turn& turn) const {
+  return deps_.own_copy.UsesLeases(turn) && deps_.reader.deps().flushes.holds().dbs() == 0 &&
+         !Sabotaged(deps_.settings.rules.validate_by_quorum);
+}
+
+// Validation needs no common moment for the keys, so each is read by itself. No read may queue at
+// the primary, as the pauses last meanwhile. If one fails, the coordinator sends the share as a
+// job.
+void Participant::ReadByQuorum(const Job& job, Ballot& ballot, size_t index, const Turn& turn) {
+  struct Tally {
+    Vote vote{Vote::What::kYes};
+    size_t open = 0;
+  };
+  const auto& keys = ballot.part->shares[index].keys;
+  const auto tally = std::make_shared<Tally>();
+  tally->open = keys.size();
+  tally->vote.records.resize(keys.size());
+  for (size_t key = 0; key < keys.size(); ++key) {
+    const auto hear = [this, &ballot, index, key, tally](JobResult&& result, const Turn& then) {
+      Vote& vote = tally->vote;
+      ballot.after = std::max(ballot.after, result.after);
+      const bool is_read = vote.what == Vote::What::kYes && result.outcome == Outcome::kDone &&
+                           RecordOfReply(result.reply, &vote.records[key]);
+      if (!is_read) vote = {Vote::What::kNotRun};
+      if (--tally->open == 0) Cast(ballot, index, std::move(vote), then);
+    };
+    Share one;
+    one.keys.push_back(keys[key]);
+    Job read = job.Part(LocateShare(turn.topology(), one, Part::Step::kRead, {}), hear);
+    read.consistency = {};  // a majority, whatever the client has chosen
+    read.consistency.strict = true;
+    deps_.reader.Read(std::move(read), turn, /*may_ask_primary=*/false);
+  }
 }
 
 void Participant::RunAsJob(const Job& job, Ballot& ballot, size_t index, const Turn& turn) {
@@ -197,6 +239,7 @@ void Participant::Cast(Ballot& ballot, size_t index, Vote vote, const Turn& turn
 void Participant::AnswerIfComplete(Ballot& ballot, const Turn& turn) {
   CHECK(ballot.open > 0);
   if (--ballot.open > 0) return;
+  if (ballot.resumes) Resume(ballot.part->ticket, turn);
   const bool is_each =
       !Sabotaged(deps_.settings.rules.vote_by_share) || ballot.part->step != Part::Step::kPrepare;
   std::string votes, reply;

@@ -3,6 +3,7 @@
 //
 // The shares are taken in one pass. One whose keys are free and fresh is prepared at once, and one
 // that a lease covers is read at once. Any other leaves the pass, and runs as a job of its own.
+// A reader that has paused writes would queue behind them as a job, so it gets a quorum read.
 //
 // Part of a loop's Router.
 #ifndef KINDRED_ROUTING_PARTICIPANT_H_
@@ -22,6 +23,7 @@
 namespace kindred {
 
 class JobIds;
+class KeyReader;
 class OwnCopy;
 class Primaries;
 class RecordLoader;
@@ -37,6 +39,7 @@ class Participant {
     JobIds& ids;
     RecordLoader& loader;
     OwnCopy& own_copy;
+    KeyReader& reader;
   };
   // Gets a share that leaves the pass.
   using RunShare = std::function<void(Job job, const Turn& turn)>;
@@ -59,6 +62,7 @@ class Participant {
     size_t bytes = 0;             // of records
     uint64_t after = 0;           // see JobResult
     std::optional<Job> job = {};  // kPause: its terms, for a share that has to run by itself later
+    bool resumes = false;         // the reader's pauses end with the answer
   };
   struct Located {
     uint32_t stripe = 0, index = 0, vnode = 0;
@@ -70,6 +74,8 @@ class Participant {
   bool TryPause(Ballot& ballot, const Located& share, const Turn& turn);
   bool TryPrepareShare(const Job& job, const Ballot& ballot, const Located& share,
                        const Turn& turn);
+  bool MayReadByQuorum(const Turn& turn) const;
+  void ReadByQuorum(const Job& job, Ballot& ballot, size_t index, const Turn& turn);
   void RunAsJob(const Job& job, Ballot& ballot, size_t index, const Turn& turn);
   void OnPaused(Ballot& ballot, uint32_t index, Outcome outcome, const Turn& turn);
   void Resume(uint64_t ticket, const Turn& turn);

@@ -43,7 +43,7 @@ Router::Router(const Deps& deps)
       site_barrier_(deps.stripes, deps.loader, deps.ids),
       participant_(std::make_unique<Participant>(
           Participant::Deps{deps.settings, deps.stripes, deps.primaries, deps.ids, deps.loader,
-                            deps.own_copy},
+                            deps.own_copy, deps.reader},
           [this](Job share, const Turn& turn) { RunForPeer(std::move(share), turn); })) {}
 Router::~Router() = default;
 

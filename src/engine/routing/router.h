@@ -48,6 +48,7 @@
 
 namespace kindred {
 
+class KeyReader;
 class OwnCopy;
 class Participant;
 
@@ -71,6 +72,7 @@ class Router {
     RecordLoader& loader;
     PeerTimings& timings;
     OwnCopy& own_copy;
+    KeyReader& reader;  // is constructed later
   };
   explicit Router(const Deps& deps);
   ~Router();
