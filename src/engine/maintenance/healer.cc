@@ -478,9 +478,12 @@ void Healer::GoOn(const Turn& turn) {
 
 void Healer::Start(Walk walk) {
   walk.after = deps_.store.last_sequence();
-  // Behind the one that is under way, if a peer waits for it.
-  const bool next = walk.counts.empty() && !walks_.empty();
-  walks_.insert(next ? walks_.begin() + 1 : walks_.end(), std::move(walk));
+  // Reads for comparisons pass the counts that have not begun. They do not pass each other, or two
+  // peers that keep asking would starve this node's own pass.
+  auto place = walks_.end();
+  while (walk.counts.empty() && place - walks_.begin() > 1 && !std::prev(place)->counts.empty())
+    --place;
+  walks_.insert(place, std::move(walk));
 }
 
 void Healer::ReadPage(const Turn& turn) {

@@ -76,6 +76,20 @@ TEST_F(HealerTest, AScrubFindsARecordThatItsDigestLacks) {
   EXPECT_EQ(stripe.digests().Of(SplitRecordKey(key)->slot), 0u);
 }
 
+TEST_F(HealerTest, RangesAreReadInTheOrderInWhichTheyWereAskedFor) {
+  Start(3);
+  const std::vector<uint64_t> asked = {1, 2, 3, 4};
+  for (uint64_t id : asked) Receive(1, RangeAsk{id, {{"aa", 1}}, "ab", node_->view().epoch()});
+  std::vector<uint64_t> told;
+  for (int ms = 0; ms < 100; ++ms) {
+    for (const Outbox::Answer& answer : ServeDisk().answers) {
+      if (const auto* tell = answer.message.GetIf<RangeTell>()) told.push_back(tell->id);
+    }
+    node_->OnTick(++now_ms_);
+  }
+  EXPECT_EQ(told, asked);
+}
+
 // The test is the peers, which hold what this node does, but for one key that they lack.
 class RequestedRepairTest : public HealerTest {
  protected:
