@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "request/part.h"
+#include "state/room.h"
 #include "tests/golden/command_cluster.h"
 
 namespace kindred {
@@ -137,6 +138,23 @@ TEST(Transaction, AScanListsAKeyIfTheOutcomeOfItsDeleteCannotBeRead) {
   story.nodes.Crash(story.kB);
   story.nodes.LoseIf([](const SmallCluster::Flying& each) { return each.message.Is<Tell>(); });
   EXPECT_EQ(story.Await(story.Start(story.kA, {"keys", "k"})), "*1\r\n$1\r\nk\r\n");
+}
+
+TEST(Transaction, AWriteWithoutRoomWaitsForTheVerdictOfAPreparedDelete) {
+  TransactionStory story;
+  const auto del = story.PrepareDelete();
+  Shared& replica = story.nodes.node(story.kA).shared();
+  const auto waits = [&](RoomWait& wait, uint64_t now_ms) {
+    return wait.Waits(replica.eviction(), replica.stripes(), /*is_alone=*/false, now_ms);
+  };
+  RoomWait in_vain, in_time;
+  EXPECT_TRUE(waits(in_vain, 0) && waits(in_vain, 249));
+  EXPECT_FALSE(waits(in_vain, 250));
+  EXPECT_TRUE(waits(in_time, 0));
+  EXPECT_EQ(story.Await(del), ":2\r\n");
+  while (story.nodes.DeliverNext()) continue;
+  ASSERT_EQ(story.SharesKeptBy(story.kA), 0u);
+  EXPECT_FALSE(waits(in_time, 50) && waits(in_time, 60));
 }
 
 // Time stands still, so no timeout ends a deadlock.

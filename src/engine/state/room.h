@@ -3,15 +3,17 @@
 //
 // The evictor looks once a tick (state/eviction.h), which is too late for a client that deletes
 // keys and writes at once. So the stripes' totals are added up for each write that could be
-// refused. Even these lag in two ways, which RoomWait covers: a DEL is answered when a majority has
-// it, and this node may be the replica that gets it last; and an expired key counts until it is
-// swept.
+// refused. Even these lag in three ways, which RoomWait covers: a DEL is answered when a majority
+// has it, and this node may be the replica that gets it last; replicas apply a transaction after it
+// is answered; and an expired key counts until it is swept.
 //
 // RoomNow: any thread. A RoomWait is owned by whoever runs one stream of commands.
 #ifndef KINDRED_STATE_ROOM_H_
 #define KINDRED_STATE_ROOM_H_
 
 #include <cstdint>
+#include <string>
+#include <vector>
 
 #include "state/eviction.h"
 #include "state/stripes.h"
@@ -33,6 +35,17 @@ class RoomWait {
   bool has_refused() const { return refusals_ > 0; }  // since the last Reset
 
  private:
+  // The first write of an undecided group.
+  struct Prepared {
+    uint32_t stripe = 0;
+    std::string key;
+    Dot dot;
+  };
+
+  void FindPrepared(Stripes& stripes);
+  void DropDecided(Stripes& stripes);
+
+  std::vector<Prepared> prepared_;  // since the wait began
   bool is_waiting_ = false;
   bool awaits_sweep_ = false;
   uint32_t refusals_ = 0;  // in a row

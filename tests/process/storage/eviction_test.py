@@ -151,13 +151,10 @@ def check_that_freed_room_is_usable_at_once(directory, nodes):
     for client in clients:  # A node waits only 10 ms for a deletion that it has not got yet.
         client("consistency", "w", "all")
     shrink = "for _, key in ipairs(KEYS) do redis.call('del', key) redis.call('set', key, 1) end"
-    before_the_reply = [
+    ways = [
+        lambda keys: [("del", *keys)],
         lambda keys: [("unlink", key) for key in keys[:15]],
         lambda keys: [("flushall",)],
-    ]
-    # Replicas apply the commit of a transaction, and expiry, after the reply.
-    ways = before_the_reply + [
-        lambda keys: [("del", *keys)],
         lambda keys: [("multi",), ("del", *keys), ("exec",)],
         lambda keys: [("eval", shrink, len(keys), *keys)],
         lambda keys: [("pexpire", key, 30) for key in keys] + [("debug", "sleep", 0.05)],
@@ -168,11 +165,7 @@ def check_that_freed_room_is_usable_at_once(directory, nodes):
         keys = fill_until_refused(client)
         # Without eviction the limit is passed by no more than the writes that are under way.
         assert 100 <= len(keys) <= 115, len(keys)
-        if nodes > 1 and way not in before_the_reply:
-            replies = client.pipeline(way(keys))
-            wait_until(lambda: max(map(kept, cluster)) < MIB / 2, what="all replicas have applied it")
-            replies += other.pipeline([("set", "new", 1)])
-        elif number < len(ways):  # in one pipeline
+        if number < len(ways):  # in one pipeline
             replies = client.pipeline([*way(keys), ("set", "new", 1)])
         else:
             replies = client.pipeline(way(keys)) + other.pipeline([("set", "new", 1)])
