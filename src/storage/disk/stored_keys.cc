@@ -1,6 +1,7 @@
 #include "disk/stored_keys.h"
 
 #include <algorithm>
+#include <chrono>
 #include <mutex>
 #include <utility>
 
@@ -18,6 +19,9 @@ constexpr uint64_t kScannedEntriesOfMiss = 16;
 // A new filter has room for so many times the keys.
 constexpr size_t kFilterGrowth = 4;
 constexpr size_t kFilterCapacityMin = size_t{1} << 16;
+// All replicas scan at about the same time, so a scan takes short turns on its core.
+constexpr size_t kScannedPageBytes = 128u << 10;
+constexpr std::chrono::milliseconds kRestAfterPage{1};
 
 struct StoredSize {
   uint64_t entries = 0;
@@ -117,6 +121,7 @@ void StoredKeys::Renew() {
 // Errors are left to the readers of the keys.
 bool StoredKeys::Scan(BloomFilter& filter) const {
   ScanRequest request;
+  request.bytes_max = kScannedPageBytes;
   do {
     Page page;
     const auto read = [&](rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle) {
@@ -125,6 +130,7 @@ bool StoredKeys::Scan(BloomFilter& filter) const {
     if (stops_ || !database_.Read(Column::kRecords, read).ok()) return false;
     for (const Entry& entry : page) filter.Add(HashOf(entry.key));
     request.from = std::move(page.next);
+    std::this_thread::sleep_for(kRestAfterPage);
   } while (!request.from.empty());
   return true;
 }

@@ -111,8 +111,7 @@ bool BackgroundPace::IsBehind() const {
     uint64_t value = 0;
     return db->GetAggregatedIntProperty(name, &value) ? value : 0;
   };
-  return number(rocksdb::DB::Properties::kNumImmutableMemTable) > 1 ||
-         number(rocksdb::DB::Properties::kEstimatePendingCompactionBytes) > pending_bytes_max_ ||
+  return number(rocksdb::DB::Properties::kEstimatePendingCompactionBytes) > pending_bytes_max_ ||
          number(rocksdb::DB::Properties::kActualDelayedWriteRate) != 0 ||
          number(rocksdb::DB::Properties::kIsWriteStopped) != 0;
 }

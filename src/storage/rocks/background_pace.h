@@ -59,6 +59,10 @@ class BackgroundPace : public rocksdb::CompactionFilterFactory {
   static std::chrono::duration<double> WorkAt(double urgency);
   // While writers are slowed down there are no rests.
   void set_throttled(bool is_throttled) { is_throttled_ = is_throttled; }
+  // Whether so much is to be compacted that writes will be slowed down before long, or they are.
+  // Waiting memtables are left to set_throttled, which goes by each column: a full log has several
+  // columns flushed at once, although none is behind.
+  bool IsBehind() const;
   void Rest();
 
   void NoteCommitted(uint64_t bytes) { committed_.fetch_add(bytes, std::memory_order_relaxed); }
@@ -75,9 +79,6 @@ class BackgroundPace : public rocksdb::CompactionFilterFactory {
  private:
   friend class PacedJob;
 
-  // Whether a memtable waits for another one's flush, so much is to be compacted that writes will
-  // be slowed down before long, or they are.
-  bool IsBehind() const;
   // How many bytes of large values a job may write for each that is committed; 0: any number.
   double BytesPerCommitted(bool relocates) const;
 

@@ -40,6 +40,18 @@ TEST_F(BackgroundPaceTest, AFlushAndACompactionRest) {
   EXPECT_GT(database_.pace->rests(), of_flushes);
 }
 
+TEST_F(BackgroundPaceTest, OneWaitingMemtableInEachColumnIsNoBacklog) {
+  ASSERT_TRUE(database_.db->PauseBackgroundWork().ok());
+  rocksdb::FlushOptions later;
+  later.wait = false;
+  for (rocksdb::ColumnFamilyHandle* column : database_.handles) {
+    EXPECT_TRUE(database_.db->Put({}, column, "k", "v").ok());
+    EXPECT_TRUE(database_.db->Flush(later, column).ok());
+  }
+  EXPECT_FALSE(database_.pace->IsBehind());
+  EXPECT_TRUE(database_.db->ContinueBackgroundWork().ok());
+}
+
 TEST_F(BackgroundPaceTest, WhatIsLeftAtTheEndDoesNotRest) {
   Fill(database_);
   database_.pace->Watch(nullptr);
