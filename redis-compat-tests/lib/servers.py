@@ -85,9 +85,10 @@ class _Server:
         self._log_path = os.path.join(folder, "compat-server.log")
         with open(self._log_path, "wb") as log:
             # A process group of its own: Ctrl-C at the terminal then reaches the runner alone,
-            # which stops the server in an orderly way.
+            # which stops the server in an orderly way. Not a session: tests that are niced give way
+            # only within theirs (sched(7), autogroup).
             self._process = subprocess.Popen(command, cwd=folder, stdin=subprocess.DEVNULL,
-                                             stdout=log, stderr=log, start_new_session=True)
+                                             stdout=log, stderr=log, process_group=0)
 
     def wait_until(self, what, condition):
         deadline = time.monotonic() + START_SECONDS
