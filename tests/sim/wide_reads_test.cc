@@ -148,10 +148,11 @@ class BusyKeys : public World {
   bool has_ended_ = false;
 };
 
-std::string ReadInTwoRounds(BusyKeys& world, uint64_t seed) {
+std::string ReadInTwoRounds(BusyKeys& world, uint64_t seed, uint64_t cold_ms = 0) {
   using enum BusyKeys::Client;
   const BusyKeys::Client reader = seed % 3 == 0 ? kScript : kMget;
   for (const auto client : {kAppend, kAppend, reader}) world.AddEverywhere(client);
+  world.RunFor(cold_ms);
   world.WarmUp();
   world.RunFor(100);
   const BusyKeys::Tally reads = world.tallies[reader], writes = world.tallies[kAppend];
@@ -176,7 +177,7 @@ std::string ReadBusyKeysWithoutLeases(uint64_t seed, const Rules& rules) {
   options.loops = seed % 2 == 0;
   BusyKeys world(seed, options, 50);
   world.EndLeases();
-  return ReadInTwoRounds(world, seed);
+  return ReadInTwoRounds(world, seed, /*cold_ms=*/300);  // the first readers take locks
 }
 
 // In these two no pause runs out, so a write that is stuck stands out from one that is slow.
