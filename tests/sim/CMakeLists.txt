@@ -29,10 +29,12 @@ target_link_libraries(cost_table PRIVATE kindred_sim_world)
 kindred_use_precompiled_headers(kindred_headers cost_table)
 
 # Scenarios run a few seeds in `make test` (seeds.h), and all under a sanitizer and in `make soak`.
+# A further argument is appended to the filter in `make test`.
 function(kindred_scenarios name program filter)
   kindred_test(soak_${name} soak 2400 ${program} --gtest_filter=${filter})
   if(NOT KINDRED_SANITIZER)
     list(APPEND KINDRED_TEST_ENVIRONMENT SIM_QUICK=1)
+    string(APPEND filter "${ARGN}")
   endif()
   kindred_test(${name} sim 2400 ${program} --gtest_filter=${filter})
 endfunction()
@@ -58,7 +60,8 @@ set(third_node *ThirdNode.*:ThirdNodeSabotage.*:ClusterVersion*)
 set(disasters Rollback*:Cancel*:Leave.*:Recovery*:Runbook.*)
 set(apart ${single_fault}:${third_node}:${disasters}:Snapshot*:Outage*)
 
-kindred_scenarios(sim_checkers sim_test -*Sabotage*:${apart})
+# Of the three round trips between sites, `make test` has the longest.
+kindred_scenarios(sim_checkers sim_test -*Sabotage*:${apart} :RoundTrips/*/10:RoundTrips/*/40)
 if(NOT KINDRED_SANITIZER)
   kindred_scenarios(sim_sabotages sim_test *Sabotage*:-Rules/Sabotage*:${apart})
   # Each of these searches up to thousands of seeds.
