@@ -14,6 +14,7 @@ uint64_t Leases::Give(Peer peer, uint64_t now_us, std::vector<uint32_t>* closed,
   absl::erase_if(closed_,
                  [&](const auto& each) { return now_us >= each.second.wanted_us + kForgottenUs; });
   for (const auto& [vnode, until_us] : closed_) closed->push_back(vnode);
+  std::ranges::sort(*closed);  // the map's order differs between runs of one seed
   uint64_t& until_us = until_us_[peer];
   // The reader's part has to outlast two round trips: this one, and that of the renewal.
   const uint64_t length_us = std::min(lease_us_ + 3 * round_trip_ms * 1000, kFarMsMax * 1000);
