@@ -89,7 +89,7 @@ def test_a_node_that_is_killed_meanwhile_is_no_harm(directory):
     cluster = join_all(Cluster(directory))
     for server in in_any_order(cluster):
         server.start()
-    time.sleep(RANDOM.random())  # whatever it is doing then
+    time.sleep(2 + RANDOM.random())  # they listen for two seconds, and then vote
     for server in RANDOM.sample(list(cluster), 2):
         server.kill()
         server.start()
