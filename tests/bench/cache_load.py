@@ -15,7 +15,7 @@ def runs(work):
 
 
 def full_load(group, work, seconds, _rate):
-    lead_seconds = TTL_SECONDS + TOMBSTONE_SECONDS
+    lead_seconds = TOMBSTONE_SECONDS + (TTL_SECONDS if "EX" in work.words else 0)
     load.generate_for(group, work, lead_seconds)
     before = group.cpu_seconds()
     figures, operations = load.generate_for(group, work, max(seconds, SECONDS_MIN))

@@ -48,7 +48,7 @@ def commands_that_add(kind, key, numbers, value):
 
 def prepare(group, work):
     """Makes the work's keys, or its large collection unless that is there."""
-    for port, prefix in group.endpoints if work.made_by else ():
+    for port, prefix in group.prefixes if work.made_by else ():
         name, key, *rest = work.made_by
         keys = [key.replace("__prefix__", prefix).replace("__rand_int__", f"{number:012}")
                 for number in range(max(1, work.data.keys // len(group.prefixes)))]

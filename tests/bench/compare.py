@@ -7,7 +7,7 @@ In each round every group of servers is started anew and filled when its first r
 much data are filled once for all rounds. Row by row (rows.py), Kindred and its peer take turns of a
 second or so, until each has been measured for --seconds. The table holds the median rates of the
 rounds, and their quotient. A row with an error reply is shown as failed, and the exit status is
-then 1.
+then 1. An interrupted run still reports the rows that it has finished.
 """
 
 import argparse
@@ -16,7 +16,9 @@ import os
 import pathlib
 import shutil
 import signal
+import subprocess
 import sys
+import time
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
@@ -26,20 +28,22 @@ import collection_load  # noqa: E402
 import load  # noqa: E402
 import page  # noqa: E402
 import pipeline_load  # noqa: E402
+import published  # noqa: E402
 import report  # noqa: E402
 import rows as all_rows  # noqa: E402
 import servers  # noqa: E402
 import transaction_load  # noqa: E402
 import wide_read_load  # noqa: E402
+from rows import ELEMENTS, KEYS, LARGE_KEYS  # noqa: E402
 from servers import kindred  # noqa: E402
 
 TURNS = 4  # of each side in a row of a round: the machine's speed changes while it is measured
 TURNS_MAX = 40  # a load whose turns have not filled its time by then has failed
 TURN_MARGIN = 1.05  # some tools take a count of requests, so their turns can end early
 PUBLISHED_SECONDS_MIN = 5.0  # of each side of a ratio, in each round
-KEYS = 100_000
-LARGE_KEYS = 5_000_000
-ELEMENTS = 1_000_000
+# What a server or a load generator that fails can raise.
+FAILURES = (load.LoadError, AssertionError, OSError, subprocess.SubprocessError, kindred.ReplyError)
+BEGUN = time.monotonic()
 QUICK = {"rounds": 1, "seconds": 0.2, "turns": 2, "keys": 3000, "elements": 3000}
 
 
@@ -73,17 +77,17 @@ def take_turns(cells, run, failures, turns=TURNS, seconds=0.0):
             break
         for cell in cells[::-1] if turn % 2 else cells:
             if cell not in failures:
-                with _noting_failure(cell, failures):
+                with _noting_failure([cell], failures):
                     figures[cell].append(run(cell, figures[cell][-1].rate if turn else None))
     failures.update(dict.fromkeys(too_short(), f"{TURNS_MAX} turns took less than {seconds:g} s"))
     return {cell: report.medians(figures[cell]) for cell in cells if cell not in failures}
 
 
-def passes(rows, rounds):
+def passes(rows, rounds, fill_once=False):
     """(rows with the same data, how many rounds they are measured on the same servers)."""
     for data in dict.fromkeys(row.work.data for row in rows):
         same = [row for row in rows if row.work.data == data]
-        yield from [(same, rounds)] if data.filled_once else [(same, 1)] * rounds
+        yield from [(same, rounds)] if fill_once or data.filled_once else [(same, 1)] * rounds
 
 
 def measure(rows, rounds, options, results):
@@ -93,16 +97,33 @@ def measure(rows, rounds, options, results):
     steps = compared(rows)
     last_step = {server: cells for cells in steps for server, _ in cells}
     groups = {}
-    with kindred.temporary_directory() as folder, _logs_when_it_fails(folder):
+    with kindred.temporary_directory() as folder:
         for cells in steps:
-            for server in dict.fromkeys(server for server, _ in cells if server not in groups):
-                groups[server] = _start(server, folder, data)
-            for server, work in cells:
-                collection_load.prepare(groups[server], work)
-            for _ in range(rounds):
-                _measure_step(cells, groups, options, results)
+            with _noting_failure(cells, results.failures), _logs_when_it_fails(folder, cells):
+                for server in dict.fromkeys(server for server, _ in cells if server not in groups):
+                    groups[server] = _start(server, folder, data)
+                for server, work in cells:
+                    collection_load.prepare(groups[server], work)
+                for _ in range(rounds):
+                    _measure_step(cells, groups, options, results)
             for server in [server for server in groups if last_step[server] is cells]:
-                results.add_group(server, data, groups[server].end(), groups[server].command_line)
+                its_cells = [cell for step in steps for cell in step if cell[0] == server]
+                with _noting_failure(its_cells, results.failures):
+                    group = groups[server]
+                    results.add_group(server, data, group.end(), group.command_line)
+
+
+def measure_all(rows: list[all_rows.Row], options: argparse.Namespace) -> report.Results:
+    results = report.Results()
+    planned = list(passes(rows, options.rounds, options.published))
+    try:
+        for number, (same, rounds) in enumerate(planned, 1):
+            data = same[0].work.data
+            _tell(f"pass {number} of {len(planned)}: {data.keys:,} keys, {data.value_bytes:,} B")
+            measure(same, rounds, options, results)
+    except KeyboardInterrupt:
+        results.fail_unfinished(sum(compared(rows), []), options.rounds, "interrupted")
+    return results
 
 
 def _tool_of(work):
@@ -111,17 +132,21 @@ def _tool_of(work):
 
 
 def _measure_step(cells, groups, options, results):
-    turn_seconds = options.seconds / options.turns * TURN_MARGIN
+    # A full cache takes as long to reach its steady state as a whole round does.
+    turns = 1 if all(cache_load.runs(work) for _, work in cells) else options.turns
+    turn_seconds = options.seconds / turns * TURN_MARGIN
     seconds_min = 0.0 if options.quick else options.seconds
 
     def run(cell, rate):
         server, work = cell
         return _tool_of(work).full_load(groups[server], work, turn_seconds, rate)
 
-    for cell, full in take_turns(cells, run, results.failures, options.turns, seconds_min).items():
+    for cell, full in take_turns(cells, run, results.failures, turns, seconds_min).items():
         server, work = cell
-        with _noting_failure(cell, results.failures):
-            paced = load.paced_load(groups[server], work, options.seconds, full.rate / 2)
+        with _noting_failure([cell], results.failures):
+            paced = None
+            if not options.published:
+                paced = load.paced_load(groups[server], work, options.seconds, full.rate / 2)
             lines = _tool_of(work).command_lines(groups[server], work)
             results.add(server, work, full, paced, lines)
             half = f", p99 {paced.p99_ms:.2f} ms at half of it" if paced else ""
@@ -133,31 +158,37 @@ def _start(server, folder, data):
     os.mkdir(folder)
     start, _ = servers.SERVERS[server]
     group = start(folder, data.keys)
-    load.fill(group, data)
+    try:
+        load.fill(group, data)
+    except FAILURES:
+        group.end()  # or it would share the machine with the next rows
+        raise
     if data.filled_once:
         load.settle(group)
     return group
 
 
 def _tell(text):
-    print(text, file=sys.stderr, flush=True)
+    print(f"{time.monotonic() - BEGUN:5.0f} s  {text}", file=sys.stderr, flush=True)
 
 
 @contextlib.contextmanager
-def _noting_failure(cell, failures):
+def _noting_failure(cells, failures):
     try:
         yield
-    except load.LoadError as error:
-        failures[cell] = str(error)
+    except FAILURES as error:
+        for cell in cells:
+            failures.setdefault(cell, str(error) or repr(error))
         _tell(f"  FAILED: {error}")
 
 
 @contextlib.contextmanager
-def _logs_when_it_fails(folder):
+def _logs_when_it_fails(folder, cells):
     try:
         yield
-    except (AssertionError, load.LoadError):
-        for log in sorted(pathlib.Path(folder).glob("*/*.log")):
+    except FAILURES:
+        for log in sorted({log for server, _ in cells
+                           for log in pathlib.Path(folder, server).glob("*.log")}):
             print(f"{log.name}:", *log.read_text(errors="replace").splitlines()[-15:], sep="\n  ",
                   file=sys.stderr)
         raise
@@ -178,8 +209,12 @@ def parse_options(arguments=None):
     parser.add_argument("--only", metavar="TEXT", default="",
                         help="just rows with TEXT in their name, as in --only 'one node, GET' or "
                              "--only collections")
+    parser.add_argument("--published", action="store_true",
+                        help="just the rows of the manual (published.py), without the half load, on "
+                             "servers that are filled once; --only then selects whole tables")
     parser.add_argument("--write", metavar="FILE", type=pathlib.Path,
-                        help="put the tables between the marks of this file, and a chart beside it")
+                        help="like --published, and update the tables of this page and of those "
+                             "beside it, and the chart")
     parser.add_argument("--quick", action="store_true",
                         help="one short round that only shows that everything works")
     parser.set_defaults(turns=TURNS)
@@ -187,13 +222,14 @@ def parse_options(arguments=None):
     options.keys = options.keys or (LARGE_KEYS if options.large else KEYS)
     if options.quick:
         vars(options).update(QUICK)
-    if options.write and (options.quick or options.only):
-        parser.error("--write goes with neither --quick nor --only: keep whole runs")
+    options.published |= bool(options.write)
+    if options.published and options.quick:
+        parser.error("--quick goes with neither --write nor --published")
     if options.write and options.seconds < PUBLISHED_SECONDS_MIN:
         parser.error(f"--write needs --seconds {PUBLISHED_SECONDS_MIN:g} or more")
     if options.write:
-        for path, marks in page.marks(options.write, options):
-            report.check_marks(path, marks)
+        for section in page.SECTIONS:
+            report.check_marks(*page.place(options.write, section))
     return options
 
 
@@ -205,11 +241,16 @@ def chosen_rows(options):
         rows = all_rows.large(options.keys)
     else:
         wait = "waitaof" if servers.peer_has_waitaof() else "wait"
+        if options.write and wait != "waitaof":
+            sys.exit("--write needs a PEER with WAITAOF, such as Valkey")
         rows = [*all_rows.usual(options.keys, wait, options.quick, bool(servers.KVROCKS)),
                 *all_rows.collections(options.keys, options.elements, wait, options.quick),
                 *all_rows.pipelines(options.keys, options.quick),
                 *all_rows.beside_itself(options.keys, wait, options.quick)]
-    rows = [row for row in rows if options.only in row.name]
+    if options.published:
+        rows = list(published.select(list(rows), options.only).values())
+    else:
+        rows = [row for row in rows if options.only in row.name]
     if not rows:
         sys.exit(f"no row has '{options.only}' in its name")
     return rows
@@ -217,30 +258,21 @@ def chosen_rows(options):
 
 def main():
     # A SIGTERM, too, must end the servers that were started here; Ctrl-C does so anyway.
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
     options = parse_options()
     rows = chosen_rows(options)
     for path in (kindred.BINARY, load.GENERATOR, servers.PLAIN_STORE):
         if not os.access(path, os.X_OK):
             sys.exit(f"there is no executable {path}; `make bench` builds it")
-    results = report.Results()
     machine = report.machine()
-    try:
-        planned = list(passes(rows, options.rounds))
-        for number, (same, rounds) in enumerate(planned, 1):
-            data = same[0].work.data
-            _tell(f"pass {number} of {len(planned)}: {data.keys:,} keys, {data.value_bytes:,} B")
-            measure(same, rounds, options, results)
-    except (AssertionError, load.LoadError) as error:
-        sys.exit(f"error: {error}")
-    except KeyboardInterrupt:
-        sys.exit("interrupted")
-    print(report.markdown(rows, results, options, machine))
+    results = measure_all(rows, options)
+    print(report.markdown(rows, results, options, machine), flush=True)
+    if options.write:
+        for section in page.write(options.write, rows, results, options, machine):
+            _tell(f"the section '{section}' keeps its old figures")
     failed = [row.name for row in rows if results.failure(row)]
     if failed:
         sys.exit("\n  ".join(["error: these rows have failed:", *failed]))
-    if options.write:
-        page.write(options.write, rows, results, options, machine)
     if options.quick:
         print("Everything was answered and measured. The figures of so short a run mean nothing.")
 

@@ -1,22 +1,20 @@
-"""What `--write` puts into docs/benchmarks/performance.md: narrow tables and a chart. The full report, with
-all columns and command lines, goes to the terminal (report.py)."""
+"""What `--write` puts into docs/benchmarks: narrow tables of the rows in published.py, and a chart.
+The full report, with all columns and command lines, goes to the terminal (report.py)."""
 
+import argparse
 import dataclasses
 import html
 import math
+import pathlib
 import re
 
+import published
 import report
 import servers
-from load import Data, Figures
+from load import Figures
+from rows import ELEMENTS, KEYS, LARGE_KEYS, Row
 
-COLLECTION_MARKS = ("<!-- collections: begin -->", "<!-- collections: end -->")
-OWN_MARKS = ("<!-- beside itself: begin -->", "<!-- beside itself: end -->")
-DOCUMENT_MARKS = ("<!-- documents: begin -->", "<!-- documents: end -->")
-PIPELINE_MARKS = ("<!-- pipelines: begin -->", "<!-- pipelines: end -->")
-PIPELINE_PAGE = "pipelines.md"  # beside the page that is written
-COLD_MARKS = ("<!-- cold keys: begin -->", "<!-- cold keys: end -->")
-LARGE_PAGE = "large-data.md"  # likewise
+MAIN_SECTION = "benchmark"  # also has the memory and the machine, and the chart shows it
 # In the output of --version. The manual names only the versions.
 BUILD_IDS = re.compile(r",? \(?commit [\w-]+\)?| (sha|build)=[\w:]+")
 
@@ -28,80 +26,73 @@ class Line:
     ours: Figures
     peer: Figures
     ratio: report.Ratio
-    baseline: str = None  # what the peer is, if it is Kindred, too
+    baseline: str = None  # see published.Entry
 
 
-def marks(path, options):
-    """(file, marks) of each place that is written."""
+def place(path: pathlib.Path, section: str) -> tuple[pathlib.Path, tuple[str, str]]:
+    """The section's file, and the marks around it."""
+    name, _ = SECTIONS[section]
+    return (path.with_name(name or path.name),
+            (f"<!-- {section}: begin -->", f"<!-- {section}: end -->"))
+
+
+def write(path: pathlib.Path, rows: list[Row], results: report.Results,
+          options: argparse.Namespace, machine: dict[str, str]) -> list[str]:
+    """A section with a failed row stays as it is. Returns the names of those."""
+    selected, unchanged = published.select(rows), []
+    for section in dict.fromkeys(entry.section for entry in selected):
+        shown = {entry: row for entry, row in selected.items() if entry.section == section}
+        if any(map(results.failure, shown.values())):
+            unchanged.append(section)
+            continue
+        lines = [_line(entry, row, results) for entry, row in shown.items()]
+        _, tables = SECTIONS[section]
+        if section == MAIN_SECTION:
+            first, *_ = shown.values()
+            text = _blocks(tables(lines), "### Memory", _peaks(first, results), _source(options),
+                           _setup(machine))
+            path.with_suffix(".svg").write_text(chart(lines), encoding="utf-8")
+        else:
+            text = _blocks(tables(lines), _source(options))
+        file, marks = place(path, section)
+        report.write(file, text, marks)
+    return unchanged
+
+
+def _line(entry: published.Entry, row: Row, results: report.Results) -> Line:
+    return Line(entry.title.format(data=row.work.data), results.full(row.ours, row.work),
+                results.full(row.peer, row.peer_work), results.ratio(row), entry.baseline)
+
+
+def _source(options: argparse.Namespace) -> str:
+    flags = f"--published --rounds {options.rounds} --seconds {options.seconds:g}"
     if options.large:
-        return [(path.with_name(LARGE_PAGE), report.LARGE_MARKS)]
-    return [(path, report.MARKS), (path, COLLECTION_MARKS), (path, DOCUMENT_MARKS),
-            (path, OWN_MARKS), (path.with_name(LARGE_PAGE), COLD_MARKS),
-            (path.with_name(PIPELINE_PAGE), PIPELINE_MARKS)]
+        flags += " --large"
+    if options.keys != (LARGE_KEYS if options.large else KEYS):
+        flags += f" --keys {options.keys}"
+    if options.elements != ELEMENTS:
+        flags += f" --elements {options.elements}"
+    return f"Measured with `tests/bench/compare.py {flags}`."
 
 
-def write(path, rows, results, options, machine):
-    usual = Data(options.keys)
-    lines = [_line(row, results, usual) for row in rows]
-    memory = {report.with_data(servers.SERVERS[name][1], data, usual): results.peak_mib(name, data)
-              for name, data in results.groups() if not data.elements}
-    source = _source(options)
-    setup = "\n".join(f"- {what}: {BUILD_IDS.sub('', value)}" for what, value in machine.items())
-    if options.large:
-        report.write(path.with_name(LARGE_PAGE),
-                     _blocks(rates(lines), peaks(memory), source, setup), report.LARGE_MARKS)
-        return
-    sections = ("collections", "pipelines", "beside itself", "cold keys")
-    plain = [line for line in lines if not line.name.startswith(sections)]
-    collections, pipelines, own, cold = (_section(lines, name) for name in sections)
-    documents = [line for line in collections if line.name.startswith(("JSON.", "BF."))]
-    collections = [line for line in collections if not line.baseline]
-    report.write(path.with_name(PIPELINE_PAGE), _blocks(rates(pipelines), source), PIPELINE_MARKS)
-    if cold:  # they need Kvrocks
-        report.write(path.with_name(LARGE_PAGE), _blocks(rates(cold), _latencies(cold), source),
-                     COLD_MARKS)
-    report.write(path, _blocks(costs(own), source), OWN_MARKS)
-    report.write(path, _blocks(main_tables(plain, memory), source, setup), report.MARKS)
-    report.write(path, _blocks(rates(collections), source), COLLECTION_MARKS)
-    report.write(path, _blocks(costs(documents), source), DOCUMENT_MARKS)
-    path.with_suffix(".svg").write_text(chart(plain), encoding="utf-8")
+def _setup(machine: dict[str, str]) -> str:
+    return "\n".join(f"- {what}: {BUILD_IDS.sub('', value)}" for what, value in machine.items())
 
 
-def _section(lines, name):
-    return [dataclasses.replace(line, name=line.name.split(", ", 1)[1].split(";")[0])
-            for line in lines if line.name.startswith(name)]
+def _main_tables(lines: list[Line]) -> str:
+    absolute = [line for line in lines if not line.baseline]
+    return _blocks(rates(absolute), "### Latency and CPU time at full load", _latencies(absolute),
+                   "### Hot keys, scripts and atomic commands",
+                   _relative_rates([line for line in lines if line.baseline]))
 
 
-def _line(row, results, usual):
-    ours, peer = (row.ours, row.work), (row.peer, row.peer_work)
-    name = report.with_data(row.name, row.work.data, usual)
-    if row.work.pipeline > 1:
-        name += f", pipeline {row.work.pipeline}"
-    line = Line(name, results.full(*ours), results.full(*peer), results.ratio(row))
-    if row.peer == row.ours:
-        line.baseline = row.peer_work.command
-    elif row.peer.startswith("kindred"):
-        line.baseline = servers.SERVERS[row.peer][1]
-    return line
+def _rates_and_latencies(lines: list[Line]) -> str:
+    return _blocks(rates(lines), _latencies(lines))
 
 
-def _source(options):
-    large = " --large" if options.large else ""
-    return (f"Measured with `tests/bench/compare.py{large} --rounds {options.rounds} "
-            f"--seconds {options.seconds:g} --keys {options.keys}`.")
-
-
-def main_tables(lines, memory):
-    others = [line for line in lines if not line.baseline]
-    return _blocks(
-        rates(others),
-        "### Latency and CPU time at full load",
-        _latencies([line for line in others if line.name.startswith(("one node", "three nodes"))]),
-        "### Hot keys, scripts and atomic commands",
-        _table(("load on three nodes", "op/s", "baseline", "baseline, op/s", "ratio (range)"),
-               [(line.name.removeprefix("hot keys and scripts, "), _rate(line.ours), line.baseline,
-                 _rate(line.peer), str(line.ratio)) for line in lines if line.baseline]),
-        "### Memory", peaks(memory))
+def _relative_rates(lines: list[Line]) -> str:
+    return _table(("load on three nodes", "baseline", "relative rate (range)"),
+                  [(line.name, line.baseline, str(line.ratio)) for line in lines])
 
 
 def rates(lines):
@@ -111,8 +102,8 @@ def rates(lines):
 
 
 def costs(lines):
-    return _table(("load", "op/s", "baseline, op/s", "ratio (range)", "CPU time for each, ratio"),
-                  [(line.name, _rate(line.ours), _rate(line.peer), str(line.ratio),
+    return _table(("load", "baseline", "relative rate (range)", "relative CPU time"),
+                  [(line.name, line.baseline, str(line.ratio),
                     f"{line.ours.cpu_s_per_million / line.peer.cpu_s_per_million:.1f}")
                    for line in lines])
 
@@ -129,9 +120,10 @@ def _latencies(lines):
                     cpu(line.peer)) for line in lines])
 
 
-def peaks(memory):
+def _peaks(row: Row, results: report.Results) -> str:
     return _table(("servers", "peak memory, MiB"),
-                  [(name, f"{mib:,.0f}") for name, mib in memory.items()])
+                  [(servers.SERVERS[name][1], f"{results.peak_mib(name, row.work.data):,.0f}")
+                   for name in (row.ours, row.peer)])
 
 
 def _rate(figures):
@@ -172,3 +164,17 @@ def chart(lines):
                   f'opacity="{0.8 if ratio == 1 else 0.15}"/>',
                   f'<text x="{x(ratio)}" y="{bottom + 16}" text-anchor="middle">{ratio:g}</text>']
     return "\n".join([*parts, "</svg>\n"])
+
+
+# By the name in their marks: the page, unless it is the one that --write names, and its tables.
+SECTIONS = {
+    MAIN_SECTION: (None, _main_tables),
+    "atomic commands": (None, costs),
+    "more nodes": (None, costs),
+    "full cache": (None, rates),
+    "collections": (None, rates),
+    "documents": (None, _relative_rates),
+    "pipelines": ("pipelines.md", rates),
+    "cold keys": ("large-data.md", _rates_and_latencies),
+    "benchmark of many keys": ("large-data.md", rates),
+}

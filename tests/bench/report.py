@@ -13,11 +13,8 @@ import tempfile
 import time
 
 import servers
-from load import CONNECTIONS, VALUE_BYTES, Data, Figures
+from load import CONNECTIONS, VALUE_BYTES, Data, Figures, Work
 
-# Around the table in the document.
-MARKS = ("<!-- benchmark: begin -->", "<!-- benchmark: end -->")
-LARGE_MARKS = ("<!-- benchmark of many keys: begin -->", "<!-- benchmark of many keys: end -->")
 SYNCS = 100
 
 
@@ -71,6 +68,11 @@ class Results:
     def groups(self):
         """Each (server, data) that was started."""
         return list(self._peak_mib)
+
+    def fail_unfinished(self, cells: list[tuple[str, Work]], rounds: int, reason: str) -> None:
+        for cell in cells:
+            if len(self._full[cell]) < rounds:
+                self.failures.setdefault(cell, reason)
 
     def failure(self, row):
         return (self.failures.get((row.ours, row.work))
@@ -150,7 +152,7 @@ def _memory(server, data, rows, results):
     """The peak, and what it is of the peer's where that has a target."""
     text = f"{results.peak_mib(server, data):,.0f}"
     row = next((row for row in rows if row.ours == server and row.memory_target), None)
-    if row is None or results.failure(row):
+    if row is None or results.failure(row) or (row.peer, data) not in results.groups():
         return text
     ratio = results.peak_mib(server, data) / results.peak_mib(row.peer, data)
     verdict = "met" if ratio <= row.memory_target else "missed"

@@ -3,27 +3,33 @@
 import contextlib
 import io
 import pathlib
-import shutil
+import re
 import sys
 import types
+from unittest import mock
 from xml.etree import ElementTree
 
 sys.dont_write_bytecode = True
 import load  # noqa: E402
 import page  # noqa: E402
+import published  # noqa: E402
 import report  # noqa: E402
 import rows as all_rows  # noqa: E402
-from compare import compared, parse_options, passes, take_turns  # noqa: E402
+from compare import compared, measure_all, parse_options, passes, take_turns  # noqa: E402
 from load import Data, Figures, LoadError, Work  # noqa: E402
 from rows import Row  # noqa: E402
 from servers import SERVERS, kindred  # noqa: E402
 
 MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/benchmarks/performance.md"
+MARKS = page.place(MANUAL, page.MAIN_SECTION)[1]
 DATA = Data(1000)
 GET = Work("get", 1, DATA)
 PUT = Work("set", 1, DATA, "kindred_load")
 PUT_WAIT = Work("set", 1, DATA, "kindred_load", "wait")
 ROWS = list(all_rows.usual(DATA.keys, "waitaof", kvrocks=True))
+ALL_ROWS = [*ROWS, *all_rows.collections(DATA.keys, 5000, "waitaof"), *all_rows.pipelines(DATA.keys),
+            *all_rows.beside_itself(DATA.keys, "waitaof"), *all_rows.large(DATA.keys)]
+PUBLISHED = published.select(ALL_ROWS)
 THREE = types.SimpleNamespace(endpoints=[(port, "key:") for port in (7001, 7002, 7003)],
                               prefixes=[(7001, "key:")])
 ROW = Row("three nodes, GET", "kindred_three", GET, "redis_cluster", GET, 1.0, 10.0)
@@ -240,49 +246,91 @@ def test_a_large_collection_is_worked_on_at_all_nodes_but_at_one_master(_):
 
 def test_only_what_is_between_the_marks_is_replaced(directory):
     document = pathlib.Path(directory) / "performance.md"
-    begin, end = report.MARKS
-    others = "\n".join(report.LARGE_MARKS)
+    begin, end = MARKS
+    others = "\n".join(page.place(MANUAL, "benchmark of many keys")[1])
     document.write_text(f"{others}\n{begin}\nold\n{end}\nafter\n", encoding="utf-8")
-    report.check_marks(document, report.MARKS)
-    report.write(document, "new\ntable", report.MARKS)
+    report.check_marks(document, MARKS)
+    report.write(document, "new\ntable", MARKS)
     assert document.read_text(encoding="utf-8") == (
         f"{others}\n{begin}\nnew\ntable\n{end}\nafter\n")
 
 
-def test_the_manual_gets_narrow_tables_with_both_rates_of_each_row_and_a_chart(directory):
-    usual = [*ROWS, *all_rows.collections(DATA.keys, 5000, "wait"),
-             *all_rows.pipelines(DATA.keys), *all_rows.beside_itself(DATA.keys, "wait")]
-    pipelines = pathlib.Path(shutil.copy(MANUAL.with_name(page.PIPELINE_PAGE), directory))
-    for large, rows in ((False, usual), (True, list(all_rows.large(DATA.keys)))):
-        document = pathlib.Path(shutil.copy(MANUAL, directory))
-        large_data = pathlib.Path(shutil.copy(MANUAL.with_name(page.LARGE_PAGE), directory))
-        results = report.Results()
-        for rate, (server, work) in enumerate(sum(compared(rows), []), 9_000_000):
-            results.add(server, work, Figures(rate, 1, 2, 3), None, [])
-            results.add_group(server, work.data, 100, "server")
-        options = types.SimpleNamespace(rounds=1, seconds=1, keys=DATA.keys, large=large)
-        page.write(document, rows, results, options, {"Kindred": "9.9 (commit 1a), commit 2b"})
-        text = document.read_text(encoding="utf-8") + large_data.read_text(encoding="utf-8")
-        text += "" if large else pipelines.read_text(encoding="utf-8")
-        for row in rows:
-            rates = [f"| {results.full(*side).rate:,.0f} |"
-                     for side in ((row.ours, row.work), (row.peer, row.peer_work))]
-            # A collection's row beside a plain command is left out for that beside the peer.
-            if row.name.startswith("collections") and row.ours == row.peer and not row.work.made_by:
-                rates.pop()
-            assert sum(all(rate in line for rate in rates) for line in text.splitlines()) == 1, row
-        assert "\n- Kindred: 9.9\n" in text
-        assert max(line.count(" | ") for line in text.splitlines()) <= 4
-    chart = ElementTree.parse(document.with_suffix(".svg")).getroot()
-    assert "three nodes, GET, pipeline 16" in chart.itertext()
+def test_each_published_row_exists_and_its_sides_take_turns(_):
+    assert tuple(PUBLISHED) == published.ENTRIES
+    steps = compared(PUBLISHED.values())
+    for row in PUBLISHED.values():
+        pair = {(row.ours, row.work), (row.peer, row.peer_work)}
+        assert any(pair <= set(step) for step in steps), row
+        if row.peer.startswith("redis_cluster") and row.work.command != "get":
+            assert row.peer_work.wait == "waitaof", row
+
+
+def test_only_selects_whole_tables_of_the_manual(_):
+    assert list(published.select(ALL_ROWS, "atomic MSET")) == [
+        entry for entry in published.ENTRIES if entry.section == "atomic commands"]
+
+
+def write_manual(directory, failing=None, error=None):
+    """Runs --write without servers, on copies of the pages whose table rows all read OLD. The start
+    of the servers `failing` raises `error`. Returns the results, the report and the pages' text."""
+    pages = [pathlib.Path(directory, name) for name in (MANUAL.name, "pipelines.md", "large-data.md")]
+    for copy in pages:
+        text = MANUAL.with_name(copy.name).read_text(encoding="utf-8")
+        copy.write_text(re.sub(r"(?m)^\|.*", "OLD", text), encoding="utf-8")
+    rows, options = list(PUBLISHED.values()), parse_options(["--write", str(pages[0])])
+    rates = {cell: rate for rate, cell in enumerate(sum(compared(rows), []), 9_000_000)}
+
+    def start(server, *_):
+        if server == failing:
+            raise error
+        return types.SimpleNamespace(name=server, end=lambda: 100, command_line="server")
+
+    tool = types.SimpleNamespace(
+        full_load=lambda group, work, seconds, _: Figures(rates[group.name, work], 1, 2, 3, seconds),
+        command_lines=lambda *_: [])
+    with mock.patch.multiple("compare", _start=start, _tool_of=lambda _: tool, _tell=mock.DEFAULT), \
+            mock.patch("collection_load.prepare"), mock.patch("load.paced_load") as paced_load:
+        results = measure_all(rows, options)
+    paced_load.assert_not_called()
+    page.write(pages[0], rows, results, options, {"Kindred": "9.9 (commit 1a), commit 2b"})
+    return (results, report.markdown(rows, results, options, {}),
+            "".join(copy.read_text(encoding="utf-8") for copy in pages))
+
+
+def test_every_table_of_the_manual_is_written_and_no_rate_stands_twice(directory):
+    results, _, text = write_manual(directory)
+    assert "OLD" not in text, text
+    for entry, row in PUBLISHED.items():
+        cells = entry.baseline or (f"{results.full(row.ours, row.work).rate:,.0f} | "
+                                   f"{results.full(row.peer, row.peer_work).rate:,.0f}")
+        assert f"| {entry.title.format(data=row.work.data)} | {cells} | 1.00 (" in text, entry
+    rates = re.findall(r"9,000,\d+", text)
+    assert len(rates) == len(set(rates)), rates
+    assert "\n- Kindred: 9.9\n" in text
+    assert max(line.count(" | ") for line in text.splitlines()) <= 4
+    chart = ElementTree.parse(pathlib.Path(directory, "performance.svg")).getroot()
+    assert "three nodes, SET, pipeline 16" in chart.itertext()
+
+
+def test_servers_that_do_not_start_cost_only_their_row_and_its_table(directory):
+    _, terminal, text = write_manual(directory, "kindred_five", TimeoutError())
+    assert terminal.count("**failed**") == 1, terminal
+    before, section, after = text.split("<!-- atomic commands:")
+    assert "OLD" in section and "|" not in section and "OLD" not in before + after, text
+
+
+def test_an_interrupted_run_keeps_the_rows_that_it_has_finished(directory):
+    _, terminal, text = write_manual(directory, "kindred_cold", KeyboardInterrupt())
+    assert "**failed**: interrupted" in terminal, terminal
+    assert "| three nodes, GET | 9,000," in text and "| GET, uniform |" not in text, text
 
 
 def test_a_document_without_marks_is_refused(directory):
     document = pathlib.Path(directory) / "performance.md"
-    begin, end = report.MARKS
+    begin, end = MARKS
     document.write_text(f"{end}\n{begin}\n", encoding="utf-8")
     try:
-        report.check_marks(document, report.MARKS)
+        report.check_marks(document, MARKS)
     except SystemExit:
         return
     raise AssertionError("accepted")

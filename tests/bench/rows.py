@@ -12,6 +12,9 @@ from transaction_load import SHAPES
 from wide_read_load import COUNTERS, SCANS
 
 PIPELINES = (1, 16)
+KEYS = 100_000
+LARGE_KEYS = 5_000_000
+ELEMENTS = 1_000_000
 STORED_KEYS = 2_000_000  # where absent keys are read and new ones written
 COLD_KEYS = 3_000_000  # beside Kvrocks
 LARGE_VALUE_BYTES = 10_000

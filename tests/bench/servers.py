@@ -71,12 +71,15 @@ class Group:
     def end(self):
         """Kills the processes. Returns the most memory that was resident, in MiB, summed over them."""
         kib = 0
+        ended = [server for server in self.servers if server.process.poll() is not None]
         for server in self.servers:
-            if server.process.poll() is not None:
-                raise AssertionError(f"a server has ended by itself: {server.log_text()[-2000:]}")
+            if server in ended:
+                continue
             with open(f"/proc/{server.pid}/status", encoding="ascii") as status:
                 kib += next(int(line.split()[1]) for line in status if line.startswith("VmHWM:"))
             server.kill()
+        if ended:
+            raise AssertionError(f"a server has ended by itself: {ended[0].log_text()[-2000:]}")
         return kib / 1024
 
 
