@@ -42,9 +42,9 @@ class PageReaderTest : public ::testing::Test {
   }
 
   // All pages, one after the other.
-  std::vector<std::string> ReadAll(uint64_t skipped_max, size_t entries_max) {
+  std::vector<std::string> ReadAll(uint64_t skipped_max, size_t entries_max,
+                                   ScanRequest request = {}) {
     std::vector<std::string> keys;
-    ScanRequest request;
     request.entries_max = entries_max;
     request.skip_to = skip_to_;
     do {
@@ -52,6 +52,7 @@ class PageReaderTest : public ::testing::Test {
       PageReader reader(*db_, db_->DefaultColumnFamily(), request, skipped_max);
       EXPECT_TRUE(reader.Read(&page).ok());
       for (const Entry& entry : page) keys.push_back(entry.key);
+      EXPECT_TRUE(request.until.empty() || page.next < request.until);
       request.from = page.next;
     } while (!request.from.empty());
     return keys;
@@ -82,11 +83,7 @@ TEST_F(PageReaderTest, EndsWhereTheRangeEnds) {
   ScanRequest request;
   request.from = live_[2];
   request.until = live_[6];
-  Page page;
-  ASSERT_TRUE(PageReader(*db_, db_->DefaultColumnFamily(), request, 100).Read(&page).ok());
-  EXPECT_EQ(page.next, "");
-  ASSERT_EQ(page.size(), 4u);
-  EXPECT_EQ(page.front().key, live_[2]);
+  EXPECT_EQ(ReadAll(100, 1000, request), std::vector({live_[2], live_[3], live_[4], live_[5]}));
 }
 
 }  // namespace
