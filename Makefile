@@ -25,7 +25,7 @@ more_jobs = $$(($(JOBS) + 3))
 ctest = ctest -j $(1) $(2) --output-junit "$(JUNIT)" $(CTEST_FLAGS) && tests/skips.py list "$(JUNIT)"
 JUNIT ?= $(CURDIR)/build/$@.xml
 PARTS ?= test lint test-long soak test-models upgrade-test test-package test-image test-chart \
-  test-debian13 test-endurance asan tsan
+  test-debian13 test-arm64 test-endurance asan tsan
 
 # Servers from conda-forge, with which the long tests compare. A folder is named PACKAGE-VERSION.
 redis_8 = build-peers/redis-server-8.8/bin/redis-server
@@ -36,7 +36,7 @@ peers = $(redis_8) $(valkey_9) $(kvrocks)
 .DEFAULT_GOAL := help
 .PHONY: run build test check soak lint install uninstall installable package bench format asan tsan sim \
   build-tests test-full parts test-long test-models test-package test-debian13 upgrade-test clean help deps \
-  image manifest test-image test-chart test-endurance last-release version
+  image manifest test-image test-chart test-arm64 test-endurance last-release version
 
 help:  ## Show this list
 	@grep -E '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
@@ -103,6 +103,9 @@ test-chart: deps-chroot-image  ## Install and upgrade the Helm chart, with its p
 
 test-debian13: deps-chroot  ## Build, run, package and test in a Debian 13 root (STEPS="run package" chooses)
 	JOBS=$(JOBS) tests/debian/check.sh $(STEPS)
+
+test-arm64: deps-build-arm64  ## Cross-build the unit tests of src/storage for arm64, and run them under qemu-user
+	JOBS=$(JOBS) tests/arm64/check.sh
 
 check: deps-build-test  ## Build what changed and run the quick tests, in under three minutes
 	$(configure_tests)
