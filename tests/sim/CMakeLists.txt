@@ -63,7 +63,7 @@ set(apart ${single_fault}:${third_node}:${disasters}:Snapshot*:Outage*)
 # Of the three round trips between sites, `make test` has the longest.
 kindred_scenarios(sim_checkers sim_test -*Sabotage*:${apart} :RoundTrips/*/10:RoundTrips/*/40)
 if(NOT KINDRED_SANITIZER)
-  kindred_scenarios(sim_sabotages sim_test *Sabotage*:-Rules/Sabotage*:${apart})
+  kindred_test(sim_sabotages sim 2400 sim_test --gtest_filter=*Sabotage*:-Rules/Sabotage*:${apart})
   # Each of these searches up to thousands of seeds.
   kindred_test(soak_sabotages soak 4800 sim_test --gtest_filter=Rules/Sabotage*)
   kindred_test(soak_swarm_1 soak 1800 kindred_sim --swarm --seeds 2000)
