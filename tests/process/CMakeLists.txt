@@ -17,4 +17,6 @@ foreach(test IN LISTS process_tests)
     ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/${test})
 endforeach()
 # Each has a case of about ten minutes.
-set_tests_properties(process_atomic_test_long process_gigabytes_test PROPERTIES TIMEOUT 1200)
+get_test_property(process_gigabytes_test TIMEOUT usual_s)
+math(EXPR longer_s "${usual_s} * 4")
+set_tests_properties(process_atomic_test_long process_gigabytes_test PROPERTIES TIMEOUT ${longer_s})

@@ -9,7 +9,7 @@ import subprocess
 import time
 from unittest import SkipTest
 
-from kindred import (Cluster, ReplyError, Server, free_port, info, run, run_binary, wait_until)
+from kindred import SLOWNESS, Cluster, ReplyError, Server, free_port, info, run, run_binary, wait_until
 
 RANDOM = random.Random()
 SMALL = ("--threads", 1, "--vnodes", 64)
@@ -182,7 +182,7 @@ def test_a_listed_node_with_keys_does_not_serve_beside_another_cluster(directory
     for server in cluster:
         expect_members([server.start()], 0)
     cluster[1].stop()
-    assert cluster[1].start(*as_pods(cluster, 2)).process.wait(20) == 1
+    assert cluster[1].start(*as_pods(cluster, 2)).process.wait(20 * SLOWNESS) == 1
     assert "may be their only copy" in cluster[1].log_text()
 
 

@@ -4,7 +4,7 @@ import random
 import struct
 import time
 
-from kindred import Client, Cluster, ReplyError, check_time, info, run, wait_until
+from kindred import SLOWNESS, Client, Cluster, ReplyError, check_time, info, run, wait_until
 from monitoring import Scrape
 
 OPTIONS = ("--threads", 1)
@@ -25,7 +25,7 @@ def until_caught_up(cluster, seconds=60):
         return (facts["nodes_alive"], facts.get("nodes_catching_up", "0"),
                 facts.get("catching_up", "0"), facts["vnodes_to_compare"]) == ("3", "0", "0", "0")
 
-    deadline = time.monotonic() + seconds
+    deadline = time.monotonic() + seconds * SLOWNESS
     while not (cluster[2].answers() and all(is_done(server) for server in cluster)):
         assert time.monotonic() < deadline, "the node does not catch up"
         yield
@@ -106,7 +106,7 @@ def miss_vectors(directory, count):
         slowest = max(slowest, time.monotonic() - begun)
         time.sleep(0.05)
     assert throttled_seconds() == throttled
-    check_time(slowest, 2.0, "a write and three searches")
+    check_time(slowest, 2.0 * SLOWNESS, "a write and three searches")
 
 
 def test_its_index_holds_up_no_client(directory):

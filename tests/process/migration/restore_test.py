@@ -7,7 +7,7 @@ import pathlib
 import random
 import signal
 
-from kindred import ReplyError, run, wait_until
+from kindred import SLOWNESS, ReplyError, run, wait_until
 from s3 import running, variables
 from snapshots import (LIBRARY, address, cluster_in, digest, fails, fill_all_types, redis_in,
                        succeeds, write_all)
@@ -160,12 +160,12 @@ def test_a_large_value_appears_whole_and_yields_to_a_write_meanwhile(directory):
     with running(*restore, "--rate", "3mb") as tool:
         wait_until(lambda: client("keys", "kindred:restoring:*"))
         assert client("rpush", "list", "new") == 1
-        assert "0 keys written, 1 kept" in tool.communicate(timeout=60)[0]
+        assert "0 keys written, 1 kept" in tool.communicate(timeout=60 * SLOWNESS)[0]
     assert client("keys", "*") == [b"list"]
     with running(*restore, "--rate", "3mb", "--replace") as tool:
         wait_until(lambda: client("keys", "kindred:restoring:*"))
         tool.send_signal(signal.SIGTERM)
-        assert tool.wait(60) == 143
+        assert tool.wait(60 * SLOWNESS) == 143
     assert client("keys", "*") == [b"list"] and client("lrange", "list", 0, -1) == [b"new"]
     assert "1 key written" in succeeds(*restore, "--replace")
     assert client("keys", "*") == [b"list"] and client("lrange", "list", 0, -1) == elements

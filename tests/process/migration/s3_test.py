@@ -13,7 +13,7 @@ import threading
 from unittest import SkipTest
 
 from fake_s3 import FakeS3, Object, Request, error
-from kindred import Client, run
+from kindred import SLOWNESS, Client, run
 from s3 import SECRET_KEY, fill_megabytes, running, variables
 from snapshots import address, cluster_in, fails, succeeds
 
@@ -121,7 +121,7 @@ def check_sigterm(directory, *wrapper):
     node = node_with(directory, 9)
     with FakeS3() as s3, stalled_backup(s3, node, "PUT", "b/000001.data", 1, ("setsid", *wrapper)) as (backup, _):
         os.killpg(backup.pid, signal.SIGTERM)  # unshare itself does not heed it
-        assert backup.wait(30) == 143 and not s3.uploads
+        assert backup.wait(30 * SLOWNESS) == 143 and not s3.uploads
         assert list(s3.objects) == ["b/lock"] and s3.objects["b/lock"].body == b""
 
 
