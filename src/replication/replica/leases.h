@@ -1,18 +1,17 @@
 #ifndef KINDRED_REPLICA_LEASES_H_
 #define KINDRED_REPLICA_LEASES_H_
 
-// What this node has promised to readers: while a lease that it gave lasts, the reader answers
-// records that are validated against it (state/cache_generations.h) and asks nobody. The idea is
-// that of "Paxos Quorum Leases" by Moraru, Andersen and Kaminsky, 2014. Until the lease has ended,
-// or the reader has heard what is new, this node
-//   - shows, answers and tells no guarded write of its own (Primary::MayBeReadStale). A reader says
-//     that he has heard of it before his disk has it, so the end of a lease is waited for only
-//     where he is gone;
-//   - grants no vnode to another (Node::AnswerPrepare, Primary::AskGrants), which delays a
-//     hand-over once, by one lease at most;
+// The read leases that this node has granted. While one lasts, its holder (the reader) serves
+// validated records (state/cache_generations.h) locally. The idea is that of "Paxos Quorum Leases"
+// by Moraru, Andersen and Kaminsky, 2014. Until the lease has expired, or the reader has received
+// the change, this node
+//   - neither exposes nor acknowledges a guarded write of its own (WriteTally::MayBeReadStale). A
+//     reader confirms receipt before it syncs, so only an unreachable one costs a whole lease;
+//   - grants no vnode to another node (Node::IsLeased, HeldGrants::IsLeasedToAnother), which delays
+//     a hand-over once, by one lease at most;
 //   - acknowledges no other change of a record (Node::OnReplicateMessage);
-//   - names no time for a flush (Keyspace::SuspendLeases).
-// For a while after its start it takes everybody to have a lease: it has forgotten which it gave.
+//   - proposes no timestamp for a flush (coordinator/keyspace.cc).
+// Leases are not stored, so for a while after its start it assumes that every peer has one.
 //
 // Times are microseconds of this process's steady clock.
 //
