@@ -93,7 +93,7 @@ Submitted Coordinator::Submit(const Request& request, std::string* reply, const 
 
   const uint64_t id = request.id != 0 ? request.id : deps_.ids.Next();
   if (is_quick && deps_.frames.TryAdd(request, id, turn)) return {.id = id};
-  const Path path = PathOf(request, *turn.view, deps_.cluster.has_left(), deps_.settings.rules);
+  const Path path = PathOf(request, *turn.view, deps_.cluster.has_left(), deps_.settings);
   const auto job = [&] { return NewJob(request, id, path, turn); };
   switch (path) {
     case Path::kReplicas:
@@ -158,7 +158,7 @@ Job Coordinator::NewJob(const Request& request, uint64_t id, Path path, const Tu
 
 // A command that would be rejected at once runs alone, to get its own error.
 bool Coordinator::MayJoinSegment(const Request& request, const Turn& turn) {
-  const Path path = PathOf(request, *turn.view, deps_.cluster.has_left(), deps_.settings.rules);
+  const Path path = PathOf(request, *turn.view, deps_.cluster.has_left(), deps_.settings);
   return FitsSegment(request, path, *turn.view) &&
          (request.row->kind != RowKind::kScript ||
           ErrorOfScript(deps_.script_requests, request, turn).empty());
@@ -187,7 +187,7 @@ void Coordinator::SplitIfRefused(Job* job) {
             : reason == FailureReason::kDiskFailed || reason == FailureReason::kTopologyChanging;
     const bool splits =
         is_only_as_one || reason == FailureReason::kNoWaitAbort ||
-        !RunsAsOne(request, KeysOf(*request.row, request.args), *turn.view, deps_.settings.rules);
+        !RunsAsOne(request, KeysOf(*request.row, request.args), *turn.view, deps_.settings);
     splits ? RunSplit(request, whole.then, turn) : whole.then(std::move(result), turn);
   };
 }

@@ -24,13 +24,14 @@ bool HasOneVnode(Args args, KeyRange keys, const ClusterView& view) {
 
 }  // namespace
 
-Path PathOf(const Request& request, const ClusterView& view, bool has_left, const Rules& rules) {
+Path PathOf(const Request& request, const ClusterView& view, bool has_left,
+            const Settings& settings) {
   const CommandRow& row = *request.row;
   if (row.kind == RowKind::kScript || NeedsScript(row, request.args)) return Path::kScript;
   if (StagedRun::IsLargeRestore(row, request.args)) return Path::kStaged;
   const KeyRange keys = KeysOf(row, request.args);
   if (row.join != Join::kOneKey) {
-    if (!RunsAsOne(request, keys, view, rules)) return Path::kKeyByKey;
+    if (!RunsAsOne(request, keys, view, settings)) return Path::kKeyByKey;
     return !view.is_alone() && HasOneVnode(request.args, keys, view) ? Path::kPrimary
                                                                      : Path::kTransaction;
   }
@@ -39,10 +40,10 @@ Path PathOf(const Request& request, const ClusterView& view, bool has_left, cons
   const bool is_one_slot = InOneSlot(row, request.args, view.topology());
   if (!is_one_slot && request.cluster_face) return Path::kNone;
   const bool is_local = request.consistency->read.IsLocalQuorum() && view.has_sites();
-  if ((row.flags & kFlagWrite) == 0 && is_local && !Sabotaged(rules.local_many_keys))
+  if ((row.flags & kFlagWrite) == 0 && is_local && !Sabotaged(settings.rules.local_many_keys))
     return Path::kSite;
   if (!is_one_slot) return Path::kTransaction;
-  if (!IsDecidedPop(row, rules)) return Path::kPrimary;
+  if (!IsDecidedPop(row, settings.rules)) return Path::kPrimary;
   // If this node is the primary, its client would not outlive it anyway.
   const bool is_primary = view.PrimaryOf(VnodeOfKey(request.args[keys.At(0)], view)) == kSelf;
   return is_primary && !has_left ? Path::kPrimary : Path::kTransaction;

@@ -7,7 +7,7 @@
 
 #include "request/cluster_view.h"
 #include "request/request.h"
-#include "request/rules.h"
+#include "request/settings.h"
 
 namespace kindred {
 
@@ -24,7 +24,8 @@ enum class Path : uint8_t {
 };
 
 // `has_left`: this node is no member any more, and so is no key's primary.
-Path PathOf(const Request& request, const ClusterView& view, bool has_left, const Rules& rules);
+Path PathOf(const Request& request, const ClusterView& view, bool has_left,
+            const Settings& settings);
 
 // Whether a segment, which uses a majority of all replicas, preserves the command's semantics.
 bool FitsSegment(const Request& request, Path path, const ClusterView& view);

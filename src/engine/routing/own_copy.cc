@@ -39,8 +39,9 @@ bool NeedsOnlyHeader(const CommandRow& row) {
 
 // A key has no majority, so it needs fallbacks; or the disks allow only plain reads and deletions.
 bool WorksOnlyKeyByKey(const Request& request, KeyRange keys, const ClusterView& view,
-                       const Rules& rules) {
-  const bool awaits_joiner = !Sabotaged(rules.await_joiner);
+                       const Settings& settings) {
+  const bool awaits_joiner = !Sabotaged(settings.rules.await_joiner);
+  const bool may_be_sloppy = settings.hint_bytes_max != 0 && !request.consistency->strict;
   // The links of a node that has just joined come up in a moment, and primaries wait for them.
   const auto is_away = [&](Peer peer) {
     return !view.link_up(view.FirstHopTo(peer)) &&
@@ -51,7 +52,8 @@ bool WorksOnlyKeyByKey(const Request& request, KeyRange keys, const ClusterView&
   for (size_t i = 0; i < keys.count; ++i) {
     const uint16_t slot = view.topology().SlotOf(request.args[keys.At(i)]);
     const ReplicaSet& replicas = view.ReplicasOf(view.topology().VnodeOf(slot));
-    const bool has_fallbacks = view.members().size() > replicas.size() || !awaits_joiner;
+    const bool has_fallbacks =
+        (may_be_sloppy && view.members().size() > replicas.size()) || !awaits_joiner;
     const auto serves = [&](Peer peer) {
       return has_fallbacks ? is_well(peer) : !view.has_disk_trouble(peer);
     };
@@ -64,7 +66,8 @@ bool WorksOnlyKeyByKey(const Request& request, KeyRange keys, const ClusterView&
 
 }  // namespace
 
-bool RunsAsOne(const Request& request, KeyRange keys, const ClusterView& view, const Rules& rules) {
+bool RunsAsOne(const Request& request, KeyRange keys, const ClusterView& view,
+               const Settings& settings) {
   const Consistency& consistency = *request.consistency;
   if (keys.count < 2 || keys.count > StripeLocks::kKeysMax || consistency.context.has_value())
     return false;
@@ -80,7 +83,7 @@ bool RunsAsOne(const Request& request, KeyRange keys, const ClusterView& view, c
   // A transaction reads only a majority, and is answered before the replicas show its writes.
   if (level.Of(view.replicas()) > view.replicas() / 2 + 1) return false;
   return (!request.cluster_face || InOneSlot(*request.row, request.args, view.topology())) &&
-         !WorksOnlyKeyByKey(request, keys, view, rules);
+         !WorksOnlyKeyByKey(request, keys, view, settings);
 }
 
 OwnCopy::Covered OwnCopy::CoveredBy(const CommandRow& row, const Consistency& consistency,
@@ -106,7 +109,7 @@ bool OwnCopy::Answer(const Request& request, KeyRange keys, std::string* reply,
   }
   const Covered covered = CoveredBy(row, *request.consistency, turn);
   if (covered == Covered::kNot) return false;
-  if (row.join == Join::kArray && RunsAsOne(request, keys, *turn.view, deps_.settings.rules)) {
+  if (row.join == Join::kArray && RunsAsOne(request, keys, *turn.view, deps_.settings)) {
     return ReadTogether(request, keys, covered, reply, submitted, turn);
   }
   ReplyWriter writer(reply, request.protocol, request.reply_bytes_max);

@@ -28,7 +28,8 @@
 namespace kindred {
 
 // Whether MSET, MGET, DEL or another command of their kind runs as one, and not key by key.
-bool RunsAsOne(const Request& request, KeyRange keys, const ClusterView& view, const Rules& rules);
+bool RunsAsOne(const Request& request, KeyRange keys, const ClusterView& view,
+               const Settings& settings);
 
 class OwnCopy {
  public:

@@ -120,7 +120,22 @@ def test_without_a_majority_they_run_key_by_key_unless_told_not_to(directory):
     client("CONFIG", "SET", "atomic-multi-key", "yes")
     assert str(client.pipeline([mset(keys, "w")])[0]).endswith("nothing was done")
     client("CONFIG", "SET", "atomic-multi-key", "auto")
+    refusal = client.pipeline([("WITH", "STRICT", *mset(keys, "w"))])[0]
+    assert str(refusal).endswith("nothing was done"), refusal
     assert client("MGET", *keys) == [b"v"] * len(keys)
+
+
+def test_without_a_majority_or_a_sloppy_quorum_mset_writes_no_key(directory):
+    cluster = Cluster(directory, 5, ("--hint-max-bytes", 0)).start()
+    client, keys = cluster[0].client(), range(100)
+    cluster[3].kill()
+    cluster[4].kill()
+    wait_until(lambda: "NOQUORUM" in str(client.pipeline([("MGET", *keys)])))
+    assert isinstance(client.pipeline([mset(keys, "v")])[0], ReplyError)
+    for server in cluster[3], cluster[4]:
+        server.start()
+    cluster.wait_ready()
+    assert client("MGET", *keys) == [None] * len(keys)
 
 
 def test_clients_on_all_event_loops_share_a_key_and_see_their_own_writes(directory):

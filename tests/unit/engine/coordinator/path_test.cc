@@ -19,7 +19,7 @@ class PathTest : public ThreeNodesGroups {
     request_.row = NodeCommands().FindFor(args_);
     request_.args = args_;
     request_.consistency = &consistency_;
-    return PathOf(request_, node_->view(), /*has_left=*/false, settings_.rules);
+    return PathOf(request_, node_->view(), /*has_left=*/false, settings_);
   }
   bool Fits(const Words& words) { return FitsSegment(request_, Of(words), node_->view()); }
 
