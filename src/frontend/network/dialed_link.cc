@@ -20,6 +20,9 @@ struct DialedLink::Lookup {
       if (error != 0) {
         link->Fail(fmt::format("the name is unknown: {}", uv_strerror(error)));
       } else {
+        // The attempt that asked may have timed out. A slow resolver must still lead to a link.
+        link->dialing_ = true;
+        link->deadline_ms_ = link->Now() + kDialDeadlineMs;
         link->ConnectTo(link->NextOf(found));
       }
     }
@@ -58,6 +61,8 @@ void DialedLink::DialSoon() {
 void DialedLink::Dial() {
   dialing_ = true;
   deadline_ms_ = Now() + kDialDeadlineMs;
+  // A lookup that runs cannot be cancelled, so this attempt takes over that of an earlier one.
+  if (lookup_ != nullptr) return;
   sockaddr_storage address{};
   if (uv_ip4_addr(target_.host.c_str(), target_.port, reinterpret_cast<sockaddr_in*>(&address)) ==
           0 ||

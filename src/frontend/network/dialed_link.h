@@ -29,7 +29,7 @@ namespace kindred {
 
 inline constexpr uint64_t kDialPauseMsMin = 50;
 inline constexpr uint64_t kDialPauseMsMax = 500;
-// For name, connection and handshake together.
+// For the name, and again for connection and handshake together.
 inline constexpr uint64_t kDialDeadlineMs = 2000;
 inline constexpr uint64_t kLinkSilenceMsMax = 5000;
 
