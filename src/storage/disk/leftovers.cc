@@ -28,7 +28,9 @@ void RemoveLeftovers(const std::string& dir, rocksdb::DB& db,
   for (const fs::directory_entry& entry : fs::directory_iterator(dir, error)) {
     const std::string name = entry.path().filename();
     const bool is_table = name.ends_with(".sst") || name.ends_with(".blob");
-    if (is_table && !live_files.contains(name)) leftovers.push_back(entry.path());
+    // These waited for a paced deletion. RocksDB 9.10 keeps them when it opens only to read.
+    const bool is_trash = name.ends_with(".trash");
+    if (is_trash || (is_table && !live_files.contains(name))) leftovers.push_back(entry.path());
   }
   for (const fs::path& path : leftovers) fs::remove(path, error);
 }

@@ -2,8 +2,8 @@
 #define KINDRED_DISK_LEFTOVERS_H_
 
 // Removes the tables in a directory that are no part of its database, as a compaction leaves them
-// whose process was killed. RocksDB does so when it opens a database to write, which such leftovers
-// may have no room for.
+// whose process was killed, and the files whose deletion had begun. RocksDB does so when it opens a
+// database to write, which such leftovers may have no room for.
 
 #include <rocksdb/db.h>
 
