@@ -58,9 +58,9 @@ class Api:
     def helm(self, *args):
         return output("helm", *args, env=self.env)
 
-    def upgrade(self, run=output, **values):
+    def upgrade(self, **values):
         """Installs or upgrades the release "kindred"."""
-        return run("helm", "upgrade", "--install", "kindred", CHART, "-f", "-", input=json.dumps(values), env=self.env)
+        return output("helm", "upgrade", "--install", "kindred", CHART, "-f", "-", input=json.dumps(values), env=self.env)
 
     def secret(self, name):
         return {key: base64.b64decode(text).decode() for key, text in self(f"secrets/{name}")["data"].items()}

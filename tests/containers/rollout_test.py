@@ -156,9 +156,9 @@ def test_one_node_grows_to_four_with_its_options_and_zones(directory):
         assert (service.info("nodes"), service("get", "k")) == ("4", b"v")
 
 
-def test_with_tls_a_pod_restarts_and_the_job_backs_up_to_s3(directory):
+def test_with_tls_a_pod_restarts_the_job_backs_up_to_s3_and_the_printed_command_finalizes(directory):
     authority = Authority(directory)
-    files = zip(("ca.crt", "tls.crt", "tls.key"), (authority.cert, *authority.sign("server")))
+    files = zip(("ca.pem", "tls.crt", "tls.key"), (authority.cert, *authority.sign("server")))
     bucket = pathlib.Path(directory, "s3/bucket")
     bucket.mkdir(parents=True)
     minio = ("env", "MINIO_ROOT_USER=tester", "MINIO_ROOT_PASSWORD=open-sesame", "MINIO_UPDATE=off",
@@ -168,7 +168,7 @@ def test_with_tls_a_pod_restarts_and_the_job_backs_up_to_s3(directory):
         api.create("v1", "Secret", "mine", stringData={"pw": PASSWORD, "cluster-secret": "0123" * 8})
         api.create("v1", "Secret", "s3", stringData={"AWS_ACCESS_KEY_ID": "tester", "AWS_SECRET_ACCESS_KEY": "open-sesame"})
         api.upgrade(auth={"existingSecret": "mine", "passwordKey": "pw"},
-                    tls={"existingSecret": "tls", "authClients": True},
+                    tls={"existingSecret": "tls", "authClients": True, "caPublicKey": "ca.pem"},
                     backup={"enabled": True, "destination": "s3://bucket/daily", "existingSecret": "s3",
                             "env": {"AWS_ENDPOINT_URL": f"http://{GATEWAY}:9000"}})
         wait_for_endpoints(api, 0, 1, 2)
@@ -180,6 +180,8 @@ def test_with_tls_a_pod_restarts_and_the_job_backs_up_to_s3(directory):
         api.kubectl("create", "job", "now", "--from=cronjob/kindred-backup")
         eventually(lambda: api("jobs/now")["status"].keys() & {"succeeded", "failed"}, "the job has ended")
         assert api("jobs/now")["status"].get("succeeded") == 1 and list(bucket.glob("daily/*"))
+        finalize = re.search(r"exec (\S+) -- (kindred finalize .*)", api.upgrade())
+        podman("exec", finalize[1], *finalize[2].split())
 
 
 def test_the_manifest_replaces_that_of_the_last_release_and_rolls(directory):
