@@ -267,10 +267,10 @@ std::unique_ptr<rocksdb::DB> OpenDatabase(const std::string& dir, uint64_t cache
   RocksSettings settings;
   settings.memtable_bytes = memory.memtable_bytes;
   settings.block_cache_bytes = memory.block_bytes + memory.record_bytes;
-  // RocksDB's own memtable: that of Kindred's records wants keys of a certain form.
+  // The default family: the memtable of Kindred's records wants keys of a certain form.
   rocksdb::ColumnFamilyDescriptor family =
       MakeColumnFamilies(settings, std::make_shared<BackgroundPace>(settings.memtable_bytes))
-          .back();
+          .at(static_cast<size_t>(Column::kSearch));
   SetMemtableBytes(memory.memtable_bytes, &family.options);
   family.options.max_write_buffer_number = 4;
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
