@@ -106,7 +106,7 @@ def miss_vectors(directory, count):
         slowest = max(slowest, time.monotonic() - begun)
         time.sleep(0.05)
     assert throttled_seconds() == throttled
-    check_time(slowest, 2.0 * SLOWNESS, "a write and three searches")
+    check_time(slowest, 2.0, "a write and three searches")
 
 
 def test_its_index_holds_up_no_client(directory):

@@ -10,7 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 
 from bank import Bank, check_bank
-from kindred import SLOWNESS, Cluster, info, run, wait_until
+from kindred import Cluster, info, run, wait_until
 from small_jobs import send
 
 MAXMEMORY, CACHE = 2 << 30, 1 << 30
@@ -74,8 +74,7 @@ def test_no_request_fails_and_space_and_memory_stay_bounded(directory):
     bank.stop()
     wait_until(lambda: all(disk_bytes(server) < 1.5 * MAXMEMORY for server in cluster), 300)
     for server in cluster:
-        if SLOWNESS == 1:  # A sanitizer has memory of its own.
-            assert peak_memory(server) < CACHE * 9 // 8 + (512 << 20), peak_memory(server) >> 20
+        assert peak_memory(server) < CACHE * 9 // 8 + (512 << 20), peak_memory(server) >> 20
         assert "ing writes because" not in server.log_text()
     first.kill()
     assert set(send(away, [("get", key) for key in kept])) == {VALUE}
