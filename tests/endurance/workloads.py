@@ -191,10 +191,19 @@ class Documents(Workload):
     def __init__(self, count: int) -> None:
         self.keys = count
 
+    @staticmethod
+    def _wait_for_index(client: Client) -> None:
+        def is_built() -> bool:
+            facts = client("ft.info", "docs")
+            return int(facts[facts.index("indexing") + 1]) == 0
+
+        wait_until(is_built, 300, "the index is built")
+
     def fill(self, client: Client) -> None:
         client("ft.create", "docs", *indexes.SCHEMA)
         for numbers in portions(self.keys):
             ask(client, [indexes.document(number) for number in numbers])
+        self._wait_for_index(client)
 
     def step(self, client: Client, number: int) -> None:
         new = number + self.keys
@@ -204,11 +213,7 @@ class Documents(Workload):
         assert found == [1, b"doc:%d" % new], (new, found)
 
     def check(self, client: Client, acked: int, sent: int) -> None:
-        def is_built() -> bool:
-            facts = client("ft.info", "docs")
-            return int(facts[facts.index("indexing") + 1]) == 0
-
-        wait_until(is_built, 300, "the index is built")
+        self._wait_for_index(client)
         count, oldest = client("ft.search", "docs", "*", "nocontent", "sortby", "n", "limit", 0, 1)
         first = int(oldest.removeprefix(b"doc:"))
         assert count == self.keys, f"the index has {count} documents, not {self.keys}"
