@@ -131,17 +131,44 @@ class Timeline {
   std::vector<bool> is_end_;
 };
 
-// For each operation of unknown outcome the one before it that asks for the same thing, or kNone.
-// Whichever of two such took effect, it may as well have been the earlier.
+// For each write, an equal one that neither starts nor ends later, or kNone. Swapping two such
+// writes changes no answer, so the earlier may as well take effect first.
 std::vector<size_t> EarlierTwins(const std::vector<Op>& ops) {
-  std::map<std::tuple<OpKind, std::string, std::string>, size_t> latest;
+  std::map<std::tuple<OpKind, std::string, std::string, OpOutcome, Content>, size_t> latest;
   std::vector<size_t> twins(ops.size(), kNone);
   for (size_t i = 0; i < ops.size(); ++i) {
-    if (ops[i].outcome != OpOutcome::kUnknown) continue;
-    const auto [it, added] = latest.try_emplace({ops[i].kind, ops[i].arg, ops[i].arg2}, i);
-    if (!added) twins[i] = std::exchange(it->second, i);
+    const Op& op = ops[i];
+    if (PassOf(op) == Pass::kFree) continue;
+    const bool is_done = op.outcome == OpOutcome::kDone;
+    const auto [it, added] = latest.try_emplace(
+        {op.kind, op.arg, op.arg2, op.outcome, is_done ? op.value : Content()}, i);
+    if (!added && (!is_done || ops[it->second].end <= op.end)) twins[i] = it->second;
+    it->second = i;
   }
   return twins;
+}
+
+struct ValueUse {
+  std::vector<size_t> readers;  // their answers show that they found the value
+  std::vector<size_t> writers;  // they may have stored it
+};
+using ValueUses = absl::flat_hash_map<Content, ValueUse>;
+
+// Empty if some operation computes its value.
+ValueUses UsesOfValues(const std::vector<Op>& ops) {
+  ValueUses uses;
+  for (size_t i = 0; i < ops.size(); ++i) {
+    const Op& op = ops[i];
+    if (op.kind == OpKind::kIncr || op.kind == OpKind::kAppend) return {};
+    if (PassOf(op) != Pass::kFree) {
+      const Content written = op.kind == OpKind::kIfEq ? op.arg2 : op.arg;
+      uses[op.kind == OpKind::kDel ? Content() : written].writers.push_back(i);
+    }
+    if (op.outcome != OpOutcome::kDone) continue;
+    if (op.kind == OpKind::kRead || op.kind == OpKind::kGetSet) uses[op.value].readers.push_back(i);
+    if (op.kind == OpKind::kIfEq && op.flag) uses[Content(op.arg)].readers.push_back(i);
+  }
+  return uses;
 }
 
 // Gives all values that no answer and no condition mentions the same text. They differ for nobody,
@@ -163,8 +190,12 @@ void ForgetUnseenValues(std::vector<Op>* ops) {
 
 class Search {
  public:
-  explicit Search(const std::vector<Op>& ops)
-      : ops_(ops), twins_(EarlierTwins(ops)), timeline_(ops), placed_((ops.size() + 63) / 64) {
+  Search(const std::vector<Op>& ops, ValueUses uses)
+      : ops_(ops),
+        uses_(std::move(uses)),
+        twins_(EarlierTwins(ops)),
+        timeline_(ops),
+        placed_((ops.size() + 63) / 64) {
     for (const Op& op : ops_) left_ += op.outcome == OpOutcome::kDone;
     content_ = contents_.NumberOf(std::nullopt);
     memo_.Insert(placed_, content_);
@@ -234,6 +265,7 @@ class Search {
     if (!next || ForgetsLast(op, *next)) return true;
     // What is unknown and would change nothing may as well not have happened.
     if (pass_ == Pass::kUnknown && *next == contents_[content_]) return true;
+    if (*next != contents_[content_] && IsContentNeededAfter(op)) return true;
     FlipPlaced(op);
     const uint32_t number = contents_.NumberOf(*next);
     if (!memo_.Insert(placed_, number)) {
@@ -254,6 +286,14 @@ class Search {
     if (order_.empty() || order_.back().pass != Pass::kUnknown) return false;
     const std::optional<Content> without = RunOn(contents_[order_.back().content_before], ops_[op]);
     return without.has_value() && *without == next;
+  }
+
+  // True if another operation has yet to read the content, and none could write it again.
+  bool IsContentNeededAfter(size_t op) const {
+    const auto found = uses_.find(contents_[content_]);
+    const auto is_left = [&](size_t other) { return other != op && !IsPlaced(other); };
+    return found != uses_.end() && std::ranges::any_of(found->second.readers, is_left) &&
+           std::ranges::none_of(found->second.writers, is_left);
   }
 
   // Takes back the last placed operation that had an alternative. False if there is none.
@@ -281,6 +321,7 @@ class Search {
   }
 
   const std::vector<Op>& ops_;
+  const ValueUses uses_;
   const std::vector<size_t> twins_;
   Timeline timeline_;
   std::vector<uint64_t> placed_;  // one bit an operation
@@ -316,9 +357,14 @@ Finding CheckKey(std::vector<Op> ops, uint64_t max_steps) {
     return std::tie(a.start, a.end) < std::tie(b.start, b.end);
   });
   ForgetUnseenValues(&ops);
-  Search search(ops);
+  Search search(ops, UsesOfValues(ops));
   finding.verdict = search.Run(max_steps);
   finding.details = search.Details(finding.verdict);
+  if (finding.verdict == Judgement::kNot) {
+    // Without the look-ahead, the search gets as far as the operation that is to blame.
+    Search plain(ops, {});
+    if (plain.Run(max_steps) == Judgement::kNot) finding.details = plain.Details(Judgement::kNot);
+  }
   return finding;
 }
 
