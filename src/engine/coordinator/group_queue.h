@@ -30,6 +30,7 @@
 #include "base/checked_mutex.h"
 #include "coordinator/group_job.h"
 #include "primary/key_queues.h"
+#include "request/settings.h"
 #include "request/turn.h"
 
 namespace kindred {
