@@ -146,6 +146,25 @@ TEST(Lincheck, ManyUnknownIncrementsAreDecidedAllTheSame) {
   EXPECT_EQ(Check(ops), Judgement::kNot);
 }
 
+// A batch runs its commands in the reverse order of their starts. Trying each subset of them would
+// take 2^30 steps.
+TEST(Lincheck, ManyConcurrentWritesThatAreEachReadAreDecidedQuickly) {
+  std::vector<Op> ops;
+  for (uint64_t i = 0; i < 30; ++i) {
+    ops.push_back(Write(std::to_string(i), i, 1000));
+    ops.push_back(Read(std::to_string(i), 200 - 2 * i, 201 - 2 * i));
+  }
+  EXPECT_EQ(CheckKey(ops, 100'000).verdict, Judgement::kLinearizable);
+}
+
+TEST(Lincheck, ManyEqualConcurrentWritesAreDecidedQuickly) {
+  std::vector<Op> ops;
+  for (uint64_t i = 0; i < 30; ++i) ops.push_back(Write("a", i, 100 + i));
+  ops.push_back(Read("a", 200, 201));
+  ops.push_back(Read("b", 202, 203));
+  EXPECT_EQ(CheckKey(ops, 100'000).verdict, Judgement::kNot);
+}
+
 TEST(Lincheck, GivesUpAfterItsSteps) {
   EXPECT_EQ(CheckKey({Write("a", 0, 1), Read("a", 2, 3)}, 2).verdict, Judgement::kUndecided);
 }
