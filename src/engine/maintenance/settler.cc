@@ -16,6 +16,8 @@ constexpr uint32_t kSettleTriesMax = 5;
 constexpr uint32_t kAwayTriesMax = 3;
 constexpr size_t kRoundItems = 500;  // so that no stripe is held for long
 constexpr uint64_t kSettleAnswerMs = 1000;
+// A round costs each replica three messages and two synced writes, however few keys it has.
+constexpr uint64_t kRoundEveryMs = 50;
 constexpr uint64_t kPollEveryMs = 250;
 // For so many bytes of cache the key of one page may wait; further ones overflow.
 constexpr size_t kCacheBytesPerWaitingPage = 2048;
@@ -79,8 +81,9 @@ size_t Settler::RoomForPages() const {
 
 void Settler::Wait(std::vector<std::string> keys, uint32_t tries, const Turn& turn) {
   if (keys.empty()) return;
-  uint64_t at_ms = turn.DeadlineMs(deps_.settings.settle_after_ms);
-  if (turn.view->is_large()) at_ms += kPollEveryMs - at_ms % kPollEveryMs;
+  const uint64_t every_ms = turn.view->is_large() ? kPollEveryMs : kRoundEveryMs;
+  const uint64_t due_ms = turn.DeadlineMs(deps_.settings.settle_after_ms);
+  const uint64_t at_ms = (due_ms + every_ms - 1) / every_ms * every_ms;
   Waiting* last = waiting_.empty() ? nullptr : &waiting_.back();
   if (last == nullptr || last->at_ms != at_ms || last->tries != tries) {
     last = &waiting_.emplace_back(Waiting{at_ms, tries, {}});

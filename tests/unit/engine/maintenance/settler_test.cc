@@ -16,7 +16,7 @@ namespace {
 
 class SettlerTest : public NodeFixture {
  protected:
-  static constexpr uint64_t kAfterMs = 2000, kRestMs = 500;
+  static constexpr uint64_t kAfterMs = 2000, kRestMs = 500, kEveryMs = 50;
 
   void SetUp() override {
     settings_.settle_after_ms = kAfterMs;
@@ -45,8 +45,9 @@ class SettlerTest : public NodeFixture {
     Receive(1, Replicate{0, record_key_, Put({}, {}, tombstone), TimeOfMs(now_ms_)});
     ServeDisk();
     Pass(1);  // takes notice
-    Pass(kAfterMs);
+    Pass(kAfterMs + MsToNextRound());
   }
+  uint64_t MsToNextRound() const { return (kEveryMs - now_ms_ % kEveryMs) % kEveryMs; }
   SettleAsk Asked() {
     const auto asks = Sent<SettleAsk>();
     EXPECT_EQ(asks.size(), 2u);
@@ -113,6 +114,24 @@ TEST_F(SettlerTest, WhatIsDeadGoesWhenAllReplicasHaveIt) {
   EXPECT_EQ(shared_->counters().settled_keys(), 1u);
 }
 
+TEST_F(SettlerTest, TombstonesOfSeveralTicksShareARound) {
+  constexpr uint64_t kTickMs = 5;
+  Pass(MsToNextRound());
+  Version tombstone;
+  tombstone.dot = {9, TimeOfMs(kStartMs)};
+  for (int i = 0; i < 8; ++i) {
+    std::string record_key;
+    LocateKey(node_->view().topology(), "{" + key_ + "}" + std::to_string(i), 0, &record_key);
+    Receive(1, Replicate{0, record_key, Put({}, {}, tombstone), TimeOfMs(now_ms_)});
+    ServeDisk();
+    Pass(kTickMs);
+  }
+  Pass(kAfterMs);
+  EXPECT_TRUE(Sent<SettleAsk>().empty());
+  Pass(MsToNextRound());
+  EXPECT_EQ(Asked().items.size(), 8u);
+}
+
 TEST_F(SettlerTest, WhatOneOfThemHasNotStaysAndIsAskedForAgain) {
   Bury();
   Tell(Asked(), {0});
@@ -150,6 +169,7 @@ TEST_F(SettlerTest, WhileAReplicaIsAwayNobodyIsAsked) {
 
 TEST_F(SettlerTest, WhoIsAwayHoldsTheFloorUntilItHasGotAll) {
   EXPECT_FALSE(OldestFloor(shared_->floors(), shared_->stripes(), node_->view()).has_value());
+  Pass(MsToNextRound() + kEveryMs - 1);
   node_->OnLinkDown(2, now_ms_);
   const uint64_t died_ms = now_ms_;
   Bury();
