@@ -27,6 +27,9 @@ using Clock = std::chrono::steady_clock;
 constexpr auto kSyncEvery = std::chrono::seconds(1);
 constexpr auto kRetryEvery = std::chrono::milliseconds(100);
 constexpr auto kPressureEvery = std::chrono::milliseconds(50);
+// A disk with this much room to spare is not asked for it before every commit.
+constexpr uint64_t kAmpleBytes = uint64_t{1} << 30;
+constexpr auto kAmpleFor = std::chrono::milliseconds(50);
 // So many do not wait for the rest of the sync interval.
 constexpr size_t kWritersWorthSync = 64;
 // So long does a thread that is to stop hope for a failing disk.
@@ -321,9 +324,12 @@ bool CommitThread::TryUntilDone(const std::function<rocksdb::Status()>& step) {
 
 // Writers are to stop long before that (RocksStore::RoomBytes). What comes all the same, and
 // deletions, go on until this.
-rocksdb::Status CommitThread::CheckReserve() const {
+rocksdb::Status CommitThread::CheckReserve() {
+  const TimePoint now = Clock::now();
+  if (now < reserve_due_) return rocksdb::Status::OK();
   const uint64_t least = LeastFreeBytes(settings_);
   uint64_t free_bytes = FreeDiskBytes(database_.dir());
+  if (free_bytes >= least + kAmpleBytes) reserve_due_ = now + kAmpleFor;
   if (free_bytes < least && GiveUpReserve(database_.dir())) {
     free_bytes = FreeDiskBytes(database_.dir());
   }

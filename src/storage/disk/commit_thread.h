@@ -95,7 +95,7 @@ class CommitThread {
   void KeepHighestFormat(const PendingCommit& commit);
   bool WriteBatchToDisk(bool sync);
   bool TryUntilDone(const std::function<rocksdb::Status()>& step);
-  rocksdb::Status CheckReserve() const;
+  rocksdb::Status CheckReserve();
   void NoteWritten(bool sync);
   void Throttle(size_t written_bytes);
   void SyncIfDue();
@@ -136,6 +136,7 @@ class CommitThread {
   size_t unsynced_bytes_ = 0;
   TimePoint pressure_due_{};     // when the pressure is measured again,
   size_t unmeasured_bytes_ = 0;  // unless much is written before
+  TimePoint reserve_due_{};      // when the free space is measured again
   Mending mending_;
   bool called_bad_ = false;  // in what was last said of the disk
 
