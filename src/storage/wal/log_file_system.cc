@@ -29,6 +29,8 @@ using rocksdb::IOStatus;
 using rocksdb::Slice;
 
 constexpr std::array<char, kLogAheadBytes> kZeros{};
+// A multiple of the largest folio, as the kernel keeps one that a range covers only in part.
+constexpr uint64_t kUncachedTogetherBytes = uint64_t{2} << 20;
 
 // Used by one thread at a time, as every writable file.
 class LogAhead : public rocksdb::FSWritableFileOwnerWrapper {
@@ -44,6 +46,11 @@ class LogAhead : public rocksdb::FSWritableFileOwnerWrapper {
   IOStatus Append(const Slice& data, const IOOptions& options,
                   const rocksdb::DataVerificationInfo& info, IODebugContext* debug) override {
     return Written(data.size(), FSWritableFileOwnerWrapper::Append(data, options, info, debug));
+  }
+  IOStatus Sync(const IOOptions& options, IODebugContext* debug) override {
+    IOStatus status = FSWritableFileOwnerWrapper::Sync(options, debug);
+    if (status.ok()) UncacheSynced();
+    return status;
   }
   // RocksDB would reserve as much as a memtable takes, which a disk that is nearly full has not got
   // for a log with little in it.
@@ -80,6 +87,15 @@ class LogAhead : public rocksdb::FSWritableFileOwnerWrapper {
     if (written != static_cast<ssize_t>(bytes)) CloseDescriptor();
   }
 
+  // Only a start reads a log. Its pages would displace those of the tables, and be freed in one go.
+  void UncacheSynced() {
+    const uint64_t until = size_ / kUncachedTogetherBytes * kUncachedTogetherBytes;
+    if (descriptor_ < 0 || until <= uncached_) return;
+    posix_fadvise(descriptor_, static_cast<off_t>(uncached_), static_cast<off_t>(until - uncached_),
+                  POSIX_FADV_DONTNEED);
+    uncached_ = until;
+  }
+
   void CloseDescriptor() {
     if (descriptor_ >= 0) close(std::exchange(descriptor_, -1));
   }
@@ -87,6 +103,7 @@ class LogAhead : public rocksdb::FSWritableFileOwnerWrapper {
   int descriptor_;
   uint64_t size_ = 0;              // of what was written
   uint64_t ahead_ = 0;             // up to here the file is there
+  uint64_t uncached_ = 0;          // up to here it was dropped from the page cache
   uint64_t mean_write_bytes_ = 0;  // of late
 };
 

@@ -12,6 +12,10 @@
 // written to its block, and goes on to the next, so that a log that was not closed ends there. A
 // log that is closed is cut to what was written.
 //
+// Such a log also leaves the page cache as it is synced, so it uses the same few pages again and
+// again. A hypervisor with free page reporting stalls the disk while it takes back the memory of a
+// deleted log, on Firecracker for 0.1 s and more.
+//
 // When RocksDB reads a log or a manifest, a fragment whose type is damaged is made to fail its
 // checksum. RocksDB 9.10 takes some types for those of a recycled log before it looks at the
 // checksum, and then reads the same header for ever (log::Reader::ReadPhysicalRecord).

@@ -1,6 +1,11 @@
 #include "wal/log_file_system.h"
 
+#include <fcntl.h>
 #include <gtest/gtest.h>
+#include <linux/magic.h>
+#include <sys/mman.h>
+#include <sys/vfs.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -8,6 +13,7 @@
 #include <iterator>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "disk/rocks_store.h"
 #include "tests/fixtures/store_fixture.h"
@@ -37,6 +43,37 @@ size_t EndOf(const std::string& bytes) { return bytes.find_last_not_of('\0') + 1
 // What a crash would leave: the directory as it is, copied while the store goes on.
 void CopyAll(const std::string& from, const std::string& to) {
   fs::copy(from, to, fs::copy_options::recursive | fs::copy_options::overwrite_existing);
+}
+
+size_t CachedBytesOf(const std::string& path) {
+  const size_t size = fs::file_size(path), page_bytes = getpagesize();
+  const int descriptor = open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  void* const mapped = mmap(nullptr, size, PROT_READ, MAP_SHARED, descriptor, 0);
+  std::vector<unsigned char> pages((size + page_bytes - 1) / page_bytes);
+  EXPECT_EQ(mincore(mapped, size, pages.data()), 0);
+  munmap(mapped, size);
+  close(descriptor);
+  return page_bytes * std::ranges::count_if(pages, [](auto page) { return (page & 1) != 0; });
+}
+
+TEST(LogFileSystem, WhatIsSyncedLeavesThePageCache) {
+  TemporaryDirectory directory;
+  const std::string path = directory / "1.log";
+  std::unique_ptr<rocksdb::WritableFile> file;
+  ASSERT_TRUE(LogAheadEnv()->NewWritableFile(path, &file, rocksdb::EnvOptions()).ok());
+  struct statfs disk = {};
+  ASSERT_EQ(statfs(path.c_str(), &disk), 0);
+  if (disk.f_type == TMPFS_MAGIC) GTEST_SKIP() << "a tmpfs keeps its files in the page cache";
+  std::string written;
+  for (char letter = 'a'; letter <= 'z'; ++letter) {
+    const std::string entry(500'000, letter);
+    ASSERT_TRUE(file->Append(entry).ok());
+    ASSERT_TRUE(file->Sync().ok());
+    written += entry;
+  }
+  EXPECT_LT(CachedBytesOf(path), written.size() / 2);
+  ASSERT_TRUE(file->Close().ok());
+  EXPECT_TRUE(BytesOf(path) == written);
 }
 
 TEST(LogFileSystem, ALogIsZerosBehindWhatWasWritten) {
