@@ -48,7 +48,7 @@ deps-%:
 	@third_party/install-deps.sh $(subst -, ,$*)
 
 build: deps-build  ## Build build/kindred
-	@test -e build/kindred || echo "The first build takes 5 to 15 minutes on two cores."
+	@test -e build/kindred || echo "The first build takes 8 to 15 minutes on two 2 GHz cores."
 	$(configure)
 	$(build) --target kindred
 
