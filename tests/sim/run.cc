@@ -52,20 +52,14 @@ std::string Differs(World& world, const std::string& name, std::string* bytes) {
   return {};
 }
 
-std::vector<Version> LiveVersions(const std::string& bytes) {
-  std::vector<Version> live;
-  Record record;
-  ByteReader in(bytes);
-  if (bytes.empty() || !Record::Decode(in, &record)) return live;
-  for (const Version& version : record.versions) {
-    if (version.kind != Kind::kTombstone) live.push_back(version);
-  }
-  return live;
-}
-
 std::vector<std::string> LiveValues(const std::string& bytes) {
   std::vector<std::string> values;
-  for (const Version& version : LiveVersions(bytes)) values.push_back(version.payload);
+  Record record;
+  ByteReader in(bytes);
+  if (bytes.empty() || !Record::Decode(in, &record)) return values;
+  for (const Version& version : record.versions) {
+    if (version.kind != Kind::kTombstone) values.push_back(version.payload);
+  }
   return values;
 }
 
@@ -288,8 +282,8 @@ RunResult RunSeed(uint64_t seed, const WorldOptions& options) {
         workload.collections().Wrong(),
         world.refused(),
         CheckCounter(by_key["c0"], stored["c0"]),
-        workload.siblings().OnEnd("s0", LiveVersions(stored["s0"])),
-        workload.siblings().OnEnd("s1", LiveVersions(stored["s1"])),
+        workload.siblings().OnEnd("s0", LiveValues(stored["s0"])),
+        workload.siblings().OnEnd("s1", LiveValues(stored["s1"])),
         workload.flushes().Wrong(),
         WhatGoesOn(world, differs),
         workload.hinted_writes().Wrong(value_of),

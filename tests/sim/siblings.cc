@@ -30,9 +30,6 @@ void SiblingsCheck::OnMessage(const Message& message) {
     for (const Guarded::Item& item : guarded->items) {
       if (item.change.what != Change::What::kDelta && !item.is_marker()) {
         OnVersion(VersionOf(item.dot, item.change, item.guarded, item.renamed, item.written));
-        const auto found = by_value_.find(item.change.bytes);
-        if (item.renamed && found != by_value_.end())
-          events_[found->second].confirmations[item.dot] = item.base;
       }
       for (const Version& version : item.kept) OnVersion(version);
     }
@@ -82,38 +79,27 @@ void SiblingsCheck::OnRead(const std::string& key, const ReplyNode& reply, std::
   }
 }
 
-// A copy that has survived may be confirmed again, so the concurrent one need not be the live one.
-bool SiblingsCheck::IsConcurrentCopy(const Dot& live, const Event& replaced,
-                                     const Event& replacing) {
-  const auto is_concurrent = [&](const auto& confirmation) {
-    const auto& [dot, base] = confirmation;
-    return !replacing.token.Covers(dot) &&
-           !(replacing.dot.has_value() && base.Covers(*replacing.dot));
-  };
-  return replaced.confirmations.contains(live) && !replacing.token.Covers(live) &&
-         std::ranges::any_of(replaced.confirmations, is_concurrent);
-}
-
-std::string SiblingsCheck::OnEnd(const std::string& key, const std::vector<Version>& live) const {
+std::string SiblingsCheck::OnEnd(const std::string& key,
+                                 const std::vector<std::string>& live) const {
   if (!wrong_dot_.empty()) return wrong_dot_;
+  const auto is_live = [&](const Event& event) {
+    return std::find(live.begin(), live.end(), event.value) != live.end();
+  };
   for (const Event& event : events_) {
     if (event.key != key) continue;
-    bool is_live = false;
-    for (const Version& version : live) {
-      if (version.payload.str() != event.value) continue;
-      is_live = true;
-      const auto replaces = [&](const Event& other) {
-        return &other != &event && other.outcome == Outcome::kDone && Saw(other, event) &&
-               !IsConcurrentCopy(version.dot, event, other);
-      };
-      if (std::ranges::any_of(events_, replaces)) return "resurrected: " + event.value;
-    }
-    const auto may_replace = [&](const Event& other) {
-      return &other != &event && other.outcome != Outcome::kRefused && Saw(other, event);
+    const auto seen_by = [&](bool acknowledged_only) {
+      return std::any_of(events_.begin(), events_.end(), [&](const Event& other) {
+        const bool exists = acknowledged_only ? other.outcome == Outcome::kDone
+                                              : other.outcome != Outcome::kRefused;
+        return &other != &event && exists && Saw(other, event);
+      });
     };
-    if (event.outcome == Outcome::kDone && !is_live && std::ranges::none_of(events_, may_replace))
+    if (event.outcome == Outcome::kDone && !is_live(event) && !seen_by(false)) {
       return "acknowledged and lost: " + event.value;
-    if (is_live && event.outcome == Outcome::kRefused) return "refused, but there: " + event.value;
+    }
+    if (is_live(event) && seen_by(true)) return "resurrected: " + event.value;
+    if (is_live(event) && event.outcome == Outcome::kRefused)
+      return "refused, but there: " + event.value;
   }
   return {};
 }

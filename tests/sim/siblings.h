@@ -5,10 +5,8 @@
 //   - a dot names one value;
 //   - a token covers nothing but what its reader was shown, and what that had replaced;
 //   - at the end: every acknowledged write that no other write has seen is there, and nothing that
-//     an acknowledged write has seen.
-//
-// A confirmation writes a value again under a new dot, so it is an event too. If it is concurrent
-// with the write that replaces the value, its copy stays as a sibling.
+//   an acknowledged
+//     write has seen.
 #ifndef KINDRED_TESTS_SIM_SIBLINGS_H_
 #define KINDRED_TESTS_SIM_SIBLINGS_H_
 
@@ -19,7 +17,6 @@
 #include <vector>
 
 #include "causal/context.h"
-#include "causal/version.h"
 #include "message/forward_messages.h"
 #include "message/message.h"
 #include "resp/reply_parser.h"
@@ -35,8 +32,8 @@ class SiblingsCheck {
   void OnRead(const std::string& key, const ReplyNode& reply, std::string* wrong);
   // Learns which dot each value got.
   void OnMessage(const Message& message);
-  // The versions that are live at the end, for each key. Says what is wrong; empty: nothing.
-  std::string OnEnd(const std::string& key, const std::vector<Version>& live) const;
+  // The values that are live at the end, for each key. Says what is wrong; empty: nothing.
+  std::string OnEnd(const std::string& key, const std::vector<std::string>& live) const;
 
  private:
   struct Event {
@@ -46,11 +43,9 @@ class SiblingsCheck {
     std::optional<Dot> dot;
     // Of a write that no other node has heard of yet: the token with which a reader got its value.
     std::optional<Context> shown = {};
-    std::map<Dot, Context> confirmations = {};  // their dots and bases
   };
   void OnVersion(const Version& version);
   bool Saw(const Event& later, const Event& earlier) const;
-  static bool IsConcurrentCopy(const Dot& live, const Event& replaced, const Event& replacing);
 
   std::vector<Event> events_;  // numbered from 1
   std::map<std::string, size_t> by_value_;
