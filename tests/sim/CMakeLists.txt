@@ -121,6 +121,8 @@ kindred_test(sim_missed_settle sim 600 kindred_sim --from 91 --seeds 1 --collect
 # A read that was delegated across a broken link comes back to a node that is the primary by then.
 kindred_test(sim_returned_read sim 600 kindred_sim --from 225 --seeds 1 --sites)
 kindred_test(sim_returned_read_again sim 600 kindred_sim --from 185 --seeds 1 --sites --leases --readers)
+# Or its target falls silent, and the reader's own node is the next replica.
+kindred_test(sim_silent_delegate sim 600 kindred_sim --from 59 --seeds 1 --healing)
 kindred_test(sim_large_cluster sim 600 kindred_sim --nodes 100 --moves --leases --seeds 2)
 set(ten_nodes --nodes 10 --settling --stand-ins --healing --groups --slots)
 kindred_test(sim_ten_nodes sim 600 kindred_sim ${ten_nodes} --seeds ${KINDRED_SIM_TEN_NODE_SEEDS})

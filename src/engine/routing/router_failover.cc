@@ -90,6 +90,8 @@ void Router::SendReadToNext(Route& route, const Turn& turn) {
   const Peer next = NextPrimary(route.job.commands->vnode, route.runner, turn);
   if (next == route.runner) return;
   if (next != kSelf) return SendTo(next, route, turn);
+  // Run here, a delegated read would be confirmed. Its reader begins anew instead.
+  if (route.job.how.delegates) return End(route, {Outcome::kNotHere}, turn);
   ++route.sends;
   RunHere(route, turn);
 }
