@@ -15,6 +15,9 @@ T Load(const std::atomic<T>& number) {
   return number.load(std::memory_order_relaxed);
 }
 
+// Its loop closes it soon. For other clients' commands it is gone already.
+bool IsKilled(const Client& client) { return Load(client.kill); }
+
 uint64_t OutputBytes(const Client& client) {
   return Load(client.output_bytes) + Load(client.unsent_bytes) + Load(client.message_bytes);
 }
@@ -63,7 +66,7 @@ std::string FlagsOf(const Client& client) {
   if (client.is_subscriber()) flags += 'P';
   if (Load(client.queued) >= 0) flags += 'x';
   if (Load(client.blocked)) flags += 'b';
-  if (Load(client.kill)) flags += 'A';
+  if (IsKilled(client)) flags += 'A';
   if (const char tracking = Load(client.tracking); tracking != 0) {
     flags += 't';
     if (tracking != 't') flags += tracking;
@@ -112,7 +115,8 @@ void Clients::Remove(Client* client) {
 
 void Clients::With(uint64_t id, const std::function<void(Client&)>& act) {
   std::lock_guard lock(mutex_);
-  if (const auto found = clients_.find(id); found != clients_.end()) act(*found->second);
+  const auto found = clients_.find(id);
+  if (found != clients_.end() && !IsKilled(*found->second)) act(*found->second);
 }
 
 bool Clients::Has(uint64_t id) const {
@@ -149,7 +153,8 @@ std::string Clients::Fitting(const ClientFilter& filter, uint64_t now_ms) const 
   std::lock_guard lock(mutex_);
   std::string lines;
   for (const auto& [id, client] : clients_) {
-    if (filter.Fits(*client, client->words_)) lines += ClientLine(*client, client->words_, now_ms);
+    if (!IsKilled(*client) && filter.Fits(*client, client->words_))
+      lines += ClientLine(*client, client->words_, now_ms);
   }
   return lines;
 }
@@ -165,7 +170,7 @@ std::string Clients::Those(const std::vector<uint64_t>& ids, uint64_t now_ms) co
   std::string lines;
   for (uint64_t id : ids) {
     auto found = clients_.find(id);
-    if (found == clients_.end()) continue;
+    if (found == clients_.end() || IsKilled(*found->second)) continue;
     lines += ClientLine(*found->second, found->second->words_, now_ms);
   }
   return lines;
@@ -175,7 +180,7 @@ Clients::Killed Clients::Kill(const ClientFilter& filter, uint64_t self) {
   Killed killed;
   std::lock_guard lock(mutex_);
   for (const auto& [id, client] : clients_) {
-    if (client->is_internal || !filter.Fits(*client, client->words_)) continue;
+    if (client->is_internal || IsKilled(*client) || !filter.Fits(*client, client->words_)) continue;
     if (id == self) {
       killed.self = true;
       continue;
@@ -227,7 +232,7 @@ void Clients::Evict() {
   std::vector<std::pair<uint64_t, Client*>> stay;
   uint64_t bytes = 0;
   for (const auto& [id, client] : clients_) {
-    if (Load(client->kill)) continue;
+    if (IsKilled(*client)) continue;
     stay.emplace_back(Load(client->counted_bytes_), client);
     bytes += stay.back().first;
   }

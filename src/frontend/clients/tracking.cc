@@ -43,8 +43,12 @@ bool Tracking::Begin(Client* client, const TrackingOptions& options, uint64_t wr
 
 bool Tracking::AddTargetLocked(uint64_t id) {
   any_.store(true, std::memory_order_relaxed);  // before a target is found, which may be leaving
-  clients_.With(id, [&](Client& found) { targets_[id] = &found; });
-  return targets_.contains(id);
+  bool exists = false;
+  clients_.With(id, [&](Client& found) {
+    targets_[id] = &found;
+    exists = true;
+  });
+  return exists;
 }
 
 void Tracking::End(Client* client) {

@@ -184,6 +184,19 @@ def test_a_pool_behind_haproxy_sees_one_server(directory):
         check(*proxy.pool())
 
 
+def test_a_killed_client_is_gone_for_the_next_command(directory):
+    server = Server(f"{directory}/node", free_port(), "--threads", 1).start().wait_ready()
+    killer, reader, victim = (connect(server.port) for _ in range(3))
+    assert track(reader, listen(victim)) == "OK"
+    kill = ("client", "kill", "id", victim.id)
+    *replies, everyone, tracking = killer.pipeline(
+        [kill, kill, ("client", "list", "id", victim.id), ("client", "list"),
+         ("client", "tracking", "on", "redirect", victim.id)])
+    assert replies == [1, 0, b""], replies
+    assert len(everyone.splitlines()) >= 2 and b"id=%d " % victim.id not in everyone
+    assert str(tracking) == NO_TARGET
+
+
 def check_loss_of_node(directory, end, options=OPTIONS):
     """The third node has the target of two readers, and the reader of another target."""
     cluster = Cluster(directory, 3, options).start()
