@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -55,6 +56,20 @@ struct UseReplies {
   std::vector<KeyUsage> usages = {};  // one for each place, when the poll has ended
 };
 
+// The poll comes before a transaction runs, so it lacks the uses by that one's earlier commands.
+void ResetIdleTimes(const Commands& commands, std::span<KeyUsage> usages) {
+  std::vector<bool> is_used(commands.keys.size());
+  auto usage = usages.begin();
+  for (const Commands::Command& command : commands.list) {
+    if (ReportsUses(*command.row)) {
+      if (is_used[command.keys.front()]) usage->idle_tenths_min = 0;
+      ++usage;
+    } else if (UsesItsKeys(*command.row)) {
+      for (const size_t key : command.keys) is_used[key] = true;
+    }
+  }
+}
+
 }  // namespace
 
 void CompleteUseReplies(UseTracker& uses, Job* job, const Turn& turn) {
@@ -74,6 +89,7 @@ void CompleteUseReplies(UseTracker& uses, Job* job, const Turn& turn) {
     replies->EndIfComplete(later);
   };
   const auto hear = [replies](std::vector<KeyUsage> usages, const Turn& later) {
+    ResetIdleTimes(*replies->commands, usages);
     replies->usages = std::move(usages);
     replies->EndIfComplete(later);
   };

@@ -49,6 +49,10 @@ def check_idle_times(clients):
         in_multi = client.pipeline([("multi",), ("incr", "n"), *questions, ("exec",)])[-1][1:]
         for *others, none, idle in (in_multi, [client(*each) for each in questions]):
             assert none is None and idle >= 2 and max(others) < idle, (others, none, idle)
+    before, _, after, _, new = clients[1].pipeline(
+        [("multi",), questions[-1], ("get", "idle"), questions[-1], ("set", "new", 1),
+         ("object", "idletime", "new"), ("exec",)])[-1]
+    assert before >= 2 and after == new == 0, (before, after, new)
 
 
 def check_that_uncached_keys_that_are_read_stay(directory, policy):
