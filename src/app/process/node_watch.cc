@@ -47,23 +47,23 @@ NodeWatch::NodeWatch(Shared& shared, RocksStore& store, uint64_t boot_sequence)
 }
 
 void NodeWatch::Look() {
-  LookAtFilling();
-  LookAtPeers();
-  LookAtLinks();
-  LookAtDead();
-  LookAtChange();
-  LookAtUpgrade();
-  LookAtHints();
-  LookAtDisk();
-  LookAtDamage();
-  LookAtDigests();
-  LookAtSpace();
-  LookAtClock();
+  CheckFilling();
+  CheckPeers();
+  CheckLinks();
+  CheckDead();
+  CheckChange();
+  CheckUpgrade();
+  CheckHints();
+  CheckDisk();
+  CheckDamage();
+  CheckDigests();
+  CheckSpace();
+  CheckClock();
 }
 
 milliseconds NodeWatch::pause() const { return is_nearly_full_ ? kLookOftenEvery : kWatchEvery; }
 
-void NodeWatch::LookAtUpgrade() {
+void NodeWatch::CheckUpgrade() {
   const bool was_finalized = std::exchange(is_finalized_, shared_.cluster().is_finalized());
   if (is_finalized_) {
     if (!was_finalized) Log(LogLevel::kNotice, "the cluster is finalized at {}", kFinalizeEnables);
@@ -79,7 +79,7 @@ void NodeWatch::LookAtUpgrade() {
       kFinalizeEnables);
 }
 
-void NodeWatch::LookAtFilling() {
+void NodeWatch::CheckFilling() {
   const auto view = shared_.cluster().view();
   const uint64_t filled = shared_.cluster().filled_epoch();
   const uint64_t keys = shared_.counters().filled_keys();
@@ -99,7 +99,7 @@ void NodeWatch::LookAtFilling() {
       shared_.counters().vnodes_to_compare(), keys);
 }
 
-void NodeWatch::LookAtDigests() {
+void NodeWatch::CheckDigests() {
   const uint64_t wrong = shared_.counters().wrong_digests();
   const uint64_t before = std::exchange(wrong_digests_, wrong);
   if (wrong == before) return;
@@ -110,7 +110,7 @@ void NodeWatch::LookAtDigests() {
 }
 
 // A member that has not been heard of yet is not suspect: its link may still be coming up.
-void NodeWatch::LookAtPeers() {
+void NodeWatch::CheckPeers() {
   const auto view = shared_.cluster().view();
   auto before = std::exchange(health_, {});
   std::set<std::string> dead;
@@ -140,7 +140,7 @@ void NodeWatch::LookAtPeers() {
   }
 }
 
-void NodeWatch::LookAtLinks() {
+void NodeWatch::CheckLinks() {
   const auto view = shared_.cluster().view();
   const auto name_of = [&](Peer peer) {
     return shared_.cluster().IdOf(peer).value_or("?").substr(0, 8);
@@ -158,7 +158,7 @@ void NodeWatch::LookAtLinks() {
   }
 }
 
-void NodeWatch::LookAtDead() {
+void NodeWatch::CheckDead() {
   const auto view = shared_.cluster().view();
   if (std::exchange(epoch_, view->epoch()) == view->epoch()) return;
   for (const KnownNode& node : shared_.known_nodes().all()) {
@@ -171,7 +171,7 @@ void NodeWatch::LookAtDead() {
   }
 }
 
-void NodeWatch::LookAtChange() {
+void NodeWatch::CheckChange() {
   const auto view = shared_.cluster().view();
   const auto before = std::exchange(last_view_, view);
   if (before == nullptr || before->epoch() == view->epoch()) return;
@@ -186,7 +186,7 @@ void NodeWatch::LookAtChange() {
 }
 
 // What was refused for want of room was not acknowledged, or somebody else has it.
-void NodeWatch::LookAtHints() {
+void NodeWatch::CheckHints() {
   const uint64_t refused = shared_.hints().refused(), given_up = shared_.hints().given_up();
   const bool is_new = refused != hints_refused_ || given_up != hints_given_up_;
   if (!is_new || Clock::now() < tell_hints_at_) return;
@@ -199,14 +199,14 @@ void NodeWatch::LookAtHints() {
 }
 
 // The log was told when it began to fail.
-void NodeWatch::LookAtDisk() {
+void NodeWatch::CheckDisk() {
   const bool failed = disk_failed();
   if (failed == shared_.disk().failed()) return;
   shared_.disk().set_failed(failed);
   if (!failed) Log(LogLevel::kWarning, "the disk has recovered");
 }
 
-void NodeWatch::LookAtDamage() {
+void NodeWatch::CheckDamage() {
   const bool is_damaged = store_.is_damaged();
   const absl::Status may =
       is_damaged ? CheckMayBeSucceeded(shared_, store_.dir()) : absl::OkStatus();
@@ -216,7 +216,7 @@ void NodeWatch::LookAtDamage() {
 }
 
 // Deletions give no room back before they have left memory.
-void NodeWatch::LookAtSpace() {
+void NodeWatch::CheckSpace() {
   const uint64_t room = store_.RoomBytes();
   is_nearly_full_ = room < kNearlyFullBytes;
   if ((room == 0) != shared_.disk().full()) {
@@ -232,7 +232,7 @@ void NodeWatch::LookAtSpace() {
   store_.FreeDeleted();
 }
 
-void NodeWatch::LookAtClock() {
+void NodeWatch::CheckClock() {
   ReportWallClock(shared_.cluster());
   const ClusterTime::OwnClock clock = shared_.time().own_clock();
   if (clock.state == std::exchange(clock_state_, clock.state)) return;

@@ -37,18 +37,18 @@ class NodeWatch {
   using Clock = std::chrono::steady_clock;
   enum class PeerHealth : uint8_t { kUnseen, kAlive, kSuspect, kDead };
 
-  void LookAtFilling();
-  void LookAtPeers();
-  void LookAtLinks();
-  void LookAtDead();
-  void LookAtChange();
-  void LookAtUpgrade();
-  void LookAtHints();
-  void LookAtDisk();
-  void LookAtDamage();
-  void LookAtDigests();
-  void LookAtSpace();
-  void LookAtClock();
+  void CheckFilling();
+  void CheckPeers();
+  void CheckLinks();
+  void CheckDead();
+  void CheckChange();
+  void CheckUpgrade();
+  void CheckHints();
+  void CheckDisk();
+  void CheckDamage();
+  void CheckDigests();
+  void CheckSpace();
+  void CheckClock();
   // Nothing is written before the disk knows of this life, as its actor has to be a new one.
   bool disk_failed() const { return !store_.healthy() || store_.durable() < boot_sequence_; }
 

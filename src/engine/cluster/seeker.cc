@@ -241,7 +241,7 @@ void Seeker::Count(const FoundTell& tell, const Turn& turn) {
   state_ = State::kFounded;
 }
 
-void Seeker::LookAtJoin(const Turn& turn) {
+void Seeker::CheckJoin(const Turn& turn) {
   const Members& members = deps_.members;
   switch (members.join_state()) {
     case Members::JoinState::kMember:
@@ -277,7 +277,7 @@ void Seeker::OnTick(const Turn& turn) {
   }
   if (holds_keys_) TryToResume(turn);
   if (state_ != State::kSeeking) return;
-  if (joins_ != kSelf) return LookAtJoin(turn);
+  if (joins_ != kSelf) return CheckJoin(turn);
   if (!own_.has_value()) {
     if (turn.now_ms >= try_at_ms_) TryAgain(turn);
     return;

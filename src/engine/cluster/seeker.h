@@ -111,7 +111,7 @@ class Seeker {
   void Ask(const FoundAsk& ask);
   bool IsToWaitFor(const FoundTell& member, const Turn& turn);
   void Count(const FoundTell& tell, const Turn& turn);
-  void LookAtJoin(const Turn& turn);
+  void CheckJoin(const Turn& turn);
   void TryAgain(const Turn& turn);
 
   const Deps deps_;

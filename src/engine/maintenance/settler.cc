@@ -291,14 +291,14 @@ void Settler::OnSettleAsk(LinkId link, const SettleAsk& ask, const Turn& turn) {
     answer->tell.others.push_back(0);
   for (uint32_t i = 0; i < ask.items.size(); ++i) {
     PrefetchFrom(i, ask.items, &SettleAsk::Item::key, deps_.stripes, *turn.view);
-    LookAt(ask.items[i], i, answer, turn);
+    CheckItem(ask.items[i], i, answer, turn);
   }
   SendIfWhole(*answer, turn);
 }
 
 // A record that has to be loaded is waited for: by the next try it may have left the memory again.
-void Settler::LookAt(const SettleAsk::Item& item, uint32_t index,
-                     const std::shared_ptr<Answer>& answer, const Turn& turn) {
+void Settler::CheckItem(const SettleAsk::Item& item, uint32_t index,
+                        const std::shared_ptr<Answer>& answer, const Turn& turn) {
   bool may_go = !deps_.hints.Has(item.key);
   Stripe& stripe = StripeOf(item.key, turn);
   if (!turn.view->ReplicasOf(turn.view->VnodeOfRecordKey(item.key)).Has(kSelf)) {
@@ -308,7 +308,7 @@ void Settler::LookAt(const SettleAsk::Item& item, uint32_t index,
     std::lock_guard lock(stripe.mutex());
     const auto later = [&] {
       return [this, item, index, answer, epoch = turn.view->dealt_epoch()](const Turn& then) {
-        if (then.view->dealt_epoch() == epoch) LookAt(item, index, answer, then);
+        if (then.view->dealt_epoch() == epoch) CheckItem(item, index, answer, then);
       };
     };
     const CachedRecord* entry = deps_.loader.BorrowOrDefer(stripe, item.key, later);

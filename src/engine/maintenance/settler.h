@@ -130,8 +130,8 @@ class Settler {
   std::optional<Peer> FindAwaited(uint32_t vnode, const ClusterView& view) const;
   uint64_t NoticedMs(uint32_t tries, const Turn& turn) const;
   void OnRefused(std::vector<std::string> keys, Peer by, uint32_t tries, const Turn& turn);
-  void LookAt(const SettleAsk::Item& item, uint32_t index, const std::shared_ptr<Answer>& answer,
-              const Turn& turn);
+  void CheckItem(const SettleAsk::Item& item, uint32_t index, const std::shared_ptr<Answer>& answer,
+                 const Turn& turn);
   void SendIfWhole(Answer& answer, const Turn& turn);  // decrements `open`
   void Postpone(const std::string& key, const Turn& turn);
   // Null: it is being loaded.
