@@ -54,13 +54,9 @@ void Victims::Set(const EvictionSettings& settings) {
 }
 
 Victims::KeyCount Victims::CountKeys(const Stripe& stripe) const {
-  KeyCount count;
-  for (const auto& [where, number] : stripe.counts().all()) {
-    count.all += std::max<int64_t>(number.keys, 0);
-    count.eligible +=
-        std::max<int64_t>(settings_.only_volatile ? number.with_expiry : number.keys, 0);
-  }
-  return count;
+  const Counts& counts = stripe.counts();
+  return {.all = counts.total_keys(),
+          .eligible = settings_.only_volatile ? counts.total_with_expiry() : counts.total_keys()};
 }
 
 Victims::KeyCount Victims::CountKeys() const {
@@ -176,7 +172,7 @@ void Victims::ReadPage(const Turn& turn) {
 void Victims::OnScanned(const Page& page, const Turn& turn) {
   for (const Entry& entry : page) {
     const auto expiry = reads_expiry_ ? SplitExpiryKey(entry.key) : std::nullopt;
-    LookAt(expiry.has_value() ? expiry->record_key : entry.key, entry.value, turn);
+    SampleStored(expiry.has_value() ? expiry->record_key : entry.key, entry.value, turn);
   }
   next_key_ = page.next;
   // The pages of collections are the rest of their slot, and may be far more than its keys.
@@ -196,7 +192,8 @@ void Victims::OnScanned(const Page& page, const Turn& turn) {
     Choose(turn);
 }
 
-void Victims::LookAt(std::string_view record_key, const std::string& bytes, const Turn& turn) {
+void Victims::SampleStored(std::string_view record_key, const std::string& bytes,
+                           const Turn& turn) {
   std::optional<RecordHeader> header = RecordHeader::Decode(bytes);
   if (!SplitRecordKey(record_key).has_value() || !header.has_value()) return;
   if (FlaggedDbOf(record_key) >= kDatabases) return;  // also a page: it goes with its owner

@@ -74,7 +74,7 @@ class Victims {
   bool SampleCache(const Turn& turn);
   bool SampleStripe(const Stripe& stripe, const Turn& turn);
   void ReadPage(const Turn& turn);
-  void LookAt(std::string_view record_key, const std::string& bytes, const Turn& turn);
+  void SampleStored(std::string_view record_key, const std::string& bytes, const Turn& turn);
   void Choose(const Turn& turn);
   void OnPolled(const std::vector<KeyUsage>& usages, const Turn& turn);
   void OnScanned(const Page& page, const Turn& turn);

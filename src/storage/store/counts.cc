@@ -1,5 +1,6 @@
 #include "store/counts.h"
 
+#include <algorithm>
 #include <type_traits>
 
 #include "base/bytes.h"
@@ -94,12 +95,20 @@ void Counts::Apply(const CountChange& change) {
   auto where = std::make_pair(change.slot, change.db);
   auto it = numbers_.try_emplace(where).first;
   Number& number = it->second;
+  const Number before = number;
   if (change.reset) number = {};
   number.keys += change.keys;
   number.with_expiry += change.with_expiry;
   number.untimed += change.untimed;
   number.expires_sum += change.expires_sum;
+  UpdateTotals(before, number);
   if (number == Number{}) numbers_.erase(it);
+}
+
+void Counts::UpdateTotals(const Number& before, const Number& after) {
+  const auto counted = [](int64_t keys) { return std::max<int64_t>(keys, 0); };
+  total_keys_ += counted(after.keys) - counted(before.keys);
+  total_with_expiry_ += counted(after.with_expiry) - counted(before.with_expiry);
 }
 
 Counts::Number Counts::Of(uint16_t slot, uint8_t db) const {
@@ -132,6 +141,7 @@ bool Counts::Decode(std::string_view bytes, Counts* counts) {
     Number number;
     ReadNumber(&reader, version, &number);
     if (reader.ok() && number != Number{}) {
+      counts->UpdateTotals(counts->Of(slot, db), number);
       counts->numbers_[std::make_pair(slot, db)] = number;
       counts->touched_[slot % counts->touched_.size()] = true;
     }

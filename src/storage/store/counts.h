@@ -55,13 +55,20 @@ class Counts {
   // False: all its numbers are zero. Quicker than to look at each.
   bool MayHave(uint16_t slot) const { return touched_[slot % touched_.size()]; }
   const Numbers& all() const { return numbers_; }
+  // Of all slots and databases. A negative number counts as zero.
+  uint64_t total_keys() const { return total_keys_; }
+  uint64_t total_with_expiry() const { return total_with_expiry_; }
 
   std::string Encode() const;
   static bool Decode(std::string_view bytes, Counts* counts);
 
  private:
+  void UpdateTotals(const Number& before, const Number& after);
+
   std::bitset<16384> touched_;  // slots
   Numbers numbers_;             // only those that are not zero
+  uint64_t total_keys_ = 0;
+  uint64_t total_with_expiry_ = 0;
 };
 
 // What makes `number` of nothing.

@@ -51,6 +51,21 @@ TEST(Counts, ZerosTakeNoRoom) {
   EXPECT_TRUE(counts.all().empty());
 }
 
+RC_GTEST_PROP(Counts, TheTotalsAreThoseOfAllSlotsAlsoAfterDecoding, ()) {
+  Counts counts, decoded;
+  for (int i = 0; i < 50; ++i) counts.Apply(AnyChange());
+  RC_ASSERT(Counts::Decode(counts.Encode(), &decoded));
+  uint64_t keys = 0, with_expiry = 0;
+  for (const auto& [where, number] : counts.all()) {
+    if (number.keys > 0) keys += number.keys;
+    if (number.with_expiry > 0) with_expiry += number.with_expiry;
+  }
+  for (const Counts* each : {&counts, &decoded}) {
+    RC_ASSERT(each->total_keys() == keys);
+    RC_ASSERT(each->total_with_expiry() == with_expiry);
+  }
+}
+
 constexpr uint64_t kYearMs = 31'536'000'000;
 constexpr uint64_t kNowMs = 1'700'000'000'000;
 
