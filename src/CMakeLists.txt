@@ -143,6 +143,13 @@ target_link_libraries(kindred_metrics PRIVATE PkgConfig::prometheus)
 kindred_libraries(tools CLI11::CLI11 PkgConfig::hiredis OpenSSL::SSL Threads::Threads)
 target_link_libraries(kindred_tools PRIVATE nlohmann_json::nlohmann_json)
 
+# Each of these would parse the whole engine's headers. For lower layers, precompiling costs as much
+# as it saves.
+kindred_precompiled_headers(kindred_node_headers
+  LIBRARIES kindred_node HEADERS ${KINDRED_OUTSIDE_HEADERS} [["node/node.h"]])
+kindred_use_precompiled_headers(kindred_node_headers kindred_pipeline kindred_session kindred_server
+  kindred_network kindred_http kindred_rest kindred_metrics kindred_console kindred_process)
+
 # No client's command and no bulk data spends its time in these.
 kindred_optimize_less(kindred_cluster kindred_rollback kindred_config kindred_console
   kindred_metrics kindred_recover kindred_process kindred_tools kindred_files kindred_s3)

@@ -15,6 +15,23 @@ const std::string& DecisionOf(const OperationBatch& batch) {
 
 }  // namespace
 
+KeyLocks::KeyLocks(const Stripe& stripe, const Settings& settings)
+    : stripe_(stripe), queues_(settings.waiting_ops_max, settings.rules.batch_in_order) {}
+
+bool KeyLocks::Enqueue(const OperationPtr& operation) { return queues_.Add(operation); }
+
+void KeyLocks::EnqueueFirst(const OperationPtr& operation) { queues_.AddFirst(operation); }
+
+std::vector<OperationPtr> KeyLocks::TakeLate(uint64_t now_ms) { return queues_.TakeLate(now_ms); }
+
+void KeyLocks::Claim(CachedRecord* key) { queues_.Claim(key); }
+
+void KeyLocks::Unclaim(CachedRecord* key) { queues_.Unclaim(key); }
+
+bool KeyLocks::IsFree(CachedRecord* key) const { return queues_.IsFree(key); }
+
+OperationBatch& KeyLocks::At(uint64_t number) const { return *holders_.at(number); }
+
 OperationBatch* KeyLocks::LockNext() {
   OperationPtr first = queues_.Next();
   if (first == nullptr) return nullptr;

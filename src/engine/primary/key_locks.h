@@ -27,18 +27,17 @@ namespace kindred {
 
 class KeyLocks {
  public:
-  KeyLocks(const Stripe& stripe, const Settings& settings)
-      : stripe_(stripe), queues_(settings.waiting_ops_max, settings.rules.batch_in_order) {}
+  KeyLocks(const Stripe& stripe, const Settings& settings);
 
   // --- waiting (see KeyQueues)
-  bool Enqueue(const OperationPtr& operation) { return queues_.Add(operation); }  // false: full
-  void EnqueueFirst(const OperationPtr& operation) { queues_.AddFirst(operation); }
+  bool Enqueue(const OperationPtr& operation);  // false: full
+  void EnqueueFirst(const OperationPtr& operation);
   bool AnyWaits(CachedRecord* key, const auto& is) const { return queues_.AnyWaits(key, is); }
   void ForWaiting(CachedRecord* key, const auto& visit) { queues_.ForWaiting(key, visit); }
   std::vector<OperationPtr> TakeWaiting(CachedRecord* key, const auto& leaves) {
     return queues_.TakeWaiting(key, leaves);
   }
-  std::vector<OperationPtr> TakeLate(uint64_t now_ms) { return queues_.TakeLate(now_ms); }
+  std::vector<OperationPtr> TakeLate(uint64_t now_ms);
 
   // --- locks of batches
   // Locks the keys of the next operation that can have them all, and returns a new batch of it.
@@ -60,13 +59,13 @@ class KeyLocks {
   void ReleaseSome(OperationBatch& batch, CachedRecords* wanted);
 
   // --- locks of the fast path
-  void Claim(CachedRecord* key) { queues_.Claim(key); }
-  void Unclaim(CachedRecord* key) { queues_.Unclaim(key); }
+  void Claim(CachedRecord* key);
+  void Unclaim(CachedRecord* key);
 
   // --- holders
-  bool IsFree(CachedRecord* key) const { return queues_.IsFree(key); }  // and has no waiter
-  OperationBatch* Find(uint64_t number) const;                          // null: it has ended
-  OperationBatch& At(uint64_t number) const { return *holders_.at(number); }
+  bool IsFree(CachedRecord* key) const;         // and has no waiter
+  OperationBatch* Find(uint64_t number) const;  // null: it has ended
+  OperationBatch& At(uint64_t number) const;
   // These two go by rising number.
   std::vector<OperationBatch*> HoldersOf(const CachedRecords& entries) const;
   void ForEachHolder(const auto& visit) const {
