@@ -123,6 +123,8 @@ kindred_test(sim_returned_read sim 600 kindred_sim --from 225 --seeds 1 --sites)
 kindred_test(sim_returned_read_again sim 600 kindred_sim --from 185 --seeds 1 --sites --leases --readers)
 # Or its target falls silent, and the reader's own node is the next replica.
 kindred_test(sim_silent_delegate sim 600 kindred_sim --from 59 --seeds 1 --healing)
+# A share is still in flight at a primary that has given up its vnode.
+kindred_test(sim_share_after_move sim 600 kindred_sim --from 191 --seeds 1 --long-strings --groups --slots --swarm)
 kindred_test(sim_large_cluster sim 600 kindred_sim --nodes 100 --moves --leases --seeds 2)
 set(ten_nodes --nodes 10 --settling --stand-ins --healing --groups --slots)
 kindred_test(sim_ten_nodes sim 600 kindred_sim ${ten_nodes} --seeds ${KINDRED_SIM_TEN_NODE_SEEDS})

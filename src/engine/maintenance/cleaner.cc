@@ -4,6 +4,7 @@
 #include <mutex>
 #include <utility>
 
+#include "primary/primaries.h"
 #include "repair/anti_entropy.h"
 #include "replica/stored_entries.h"
 #include "store/header.h"
@@ -46,12 +47,25 @@ void Cleaner::Begin(uint64_t at_ms) {
   leaves_some_ = false;
 }
 
+// Of vnodes that this node has given up. The scan does not see a group or share that creates its
+// key. If that ended later, it would leave a record or an undecided group behind for good.
+bool Cleaner::HasWritesInFlight(const Turn& turn) const {
+  for (uint32_t index = 0; index < deps_.stripes.size(); ++index) {
+    std::lock_guard lock(deps_.stripes[index].mutex());
+    for (const std::string& key : deps_.primaries[index].KeysInFlight()) {
+      if (!holds_[turn.view->VnodeOfRecordKey(key)]) return true;
+    }
+  }
+  return false;
+}
+
 void Cleaner::OnTick(const Turn& turn) {
   const ClusterView& view = *turn.view;
   if (view.epoch() != epoch_) OnEpoch(turn);
   if (!pages_.MayRead(turn) || deps_.disk.failed()) return;
   if (deps_.cluster.clean_epoch() == epoch_) return;
   if (deps_.stripes.index_backlog().holds_background) return;
+  if (vnode_ == 0 && from_.empty() && HasWritesInFlight(turn)) leaves_some_ = true;
   const uint32_t vnodes = view.topology().vnode_count();
   while (vnode_ < vnodes && holds_[vnode_]) ++vnode_;
   if (vnode_ == vnodes) {

@@ -20,12 +20,14 @@
 
 namespace kindred {
 
+class Primaries;
 class Cleaner {
  public:
   // All of them outlive it.
   struct Deps {
     Store& store;
     Stripes& stripes;
+    Primaries& primaries;
     ClusterState& cluster;
     const DiskHealth& disk;
     Pacer& pacer;
@@ -38,6 +40,7 @@ class Cleaner {
  private:
   void OnEpoch(const Turn& turn);
   void Begin(uint64_t at_ms);
+  bool HasWritesInFlight(const Turn& turn) const;
   void Free(const Page& page, const Turn& turn);
   void DropGroups(const Turn& turn);
   void OnScanned(const Page& page, const Turn& turn);
