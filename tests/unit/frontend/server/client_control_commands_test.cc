@@ -15,6 +15,8 @@ class ClientControlTest : public testing::Test, protected World {
     other_ = NewSession(Face::kCluster, std::move(names));
   }
 
+  void ReviveOther() { other_->client().kill = false; }
+
   int woken_ = 0;
   std::unique_ptr<Session> other_;  // client 2; session_ is client 1
 };
@@ -33,6 +35,8 @@ TEST_F(ClientControlTest, KillCountsThoseThatFitAllFilters) {
        {"ID 2", "ADDR 127.0.0.1:6", "LADDR 127.0.0.1:7101", "USER default ID 2", "SKIPME YES",
         "TYPE NORMAL", "type normal addr 127.0.0.1:6 laddr 127.0.0.1:7101 id 2 skipme yes"}) {
     EXPECT_EQ(Say(std::string("CLIENT KILL ") + filters + "\r\n"), ":1\r\n") << filters;
+    EXPECT_EQ(Say(std::string("CLIENT KILL ") + filters + "\r\n"), ":0\r\n") << filters;
+    ReviveOther();
   }
   for (const char* filters : {"ID 3", "ID 2 ADDR 127.0.0.1:5", "TYPE pubsub", "TYPE replica",
                               "TYPE slave", "TYPE master", "ID 1"}) {
@@ -43,6 +47,7 @@ TEST_F(ClientControlTest, KillCountsThoseThatFitAllFilters) {
 TEST_F(ClientControlTest, KillMayEndTheOneThatAsksAfterItsAnswer) {
   EXPECT_EQ(Say("CLIENT KILL SKIPME NO\r\nPING\r\n"), ":2\r\n");
   EXPECT_TRUE(session_->CloseAfterOutput());
+  ReviveOther();
   EXPECT_EQ(Say(*other_, "CLIENT KILL 127.0.0.1:6\r\nPING\r\n"), "+OK\r\n");
   EXPECT_TRUE(other_->CloseAfterOutput());
 }
