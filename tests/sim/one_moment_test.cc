@@ -422,6 +422,23 @@ std::string FlushOfTheSourceOfAMove(uint64_t seed, const Rules& rules) {
   return story.RunFor(0);
 }
 
+// One replica would get the MOVE before the watermark, and the other after it.
+std::string FlushOvertakesAMove(uint64_t seed, const Rules& rules) {
+  MomentStory story(seed, Operator::Servers(3, rules));
+  const std::string key = story.KeyWithPrimary(2);
+  story.world.SetLinkFault(2, 1, {.delay_us = 20'000});
+  for (int round = 0; round < 10; ++round) {
+    story.Send(2, {{0, {"set", key, std::to_string(round)}}, {1, {"del", key}}});
+    story.op.Wait(0.1);
+    story.Send(0, {{0, {"flushdb"}}});
+    story.world.RunUntil(story.world.now_us() + story.Below(1000));
+    story.Send(2, {{0, {"move", key, "1"}}});
+    story.op.Wait(0.1);
+    story.Send(1, {{1, {"get", key}}});
+  }
+  return story.RunFor(0);
+}
+
 // The holds of two nodes lapse before the watermark reaches them.
 std::string FlushAfterALapse(uint64_t seed, const Rules& rules) {
   MomentStory story(seed, Operator::Servers(3, rules));
@@ -539,6 +556,7 @@ TEST(OneMoment, AFlushBetweenTwoShares) { ExpectOneMoment(FlushBetweenShares<0>)
 TEST(OneMoment, AFlushOfOneOfTwoDatabases) { ExpectOneMoment(FlushBetweenShares<1>); }
 TEST(OneMoment, AFlushBehindANewTree) { ExpectOneMoment(FlushBehindANewTree); }
 TEST(OneMoment, AMovedKeyOutlivesAFlushOfItsSource) { ExpectOneMoment(FlushOfTheSourceOfAMove); }
+TEST(OneMoment, AFlushWaitsForAMoveInFlight) { ExpectOneMoment(FlushOvertakesAMove); }
 TEST(OneMoment, Swaps) { ExpectOneMoment(SwapsAndFlushes); }
 TEST(OneMoment, FlushesAndSwapsInScripts) { ExpectOneMoment(ScriptsFlushAndSwap); }
 TEST(OneMoment, ScriptsFlushWhileANodeIsDown) { ExpectOneMoment(ScriptsFlushWhileOneIsDown); }
@@ -595,6 +613,7 @@ TEST(OneMomentSabotage, OfFlushes) {
   EXPECT_TRUE(IsCaughtWithin(20, &Rules::repeat_lapsed, FlushAfterALapse));
   EXPECT_TRUE(IsCaughtWithin(20, &Rules::date_new_trees, FlushBehindANewTree));
   EXPECT_TRUE(IsCaughtWithin(20, &Rules::outlive_flush, FlushOfTheSourceOfAMove));
+  EXPECT_TRUE(IsCaughtWithin(20, &Rules::drain_groups, FlushOvertakesAMove));
 }
 
 TEST(OneMomentSabotage, OfCommandsOnSeveralKeys) {

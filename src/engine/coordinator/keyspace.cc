@@ -1,11 +1,13 @@
 #include "coordinator/keyspace.h"
 
 #include <algorithm>
+#include <mutex>
 #include <utility>
 
 #include "base/hash.h"
 #include "coordinator/far_counts.h"
 #include "membership/round_trip.h"
+#include "primary/primaries.h"
 #include "resp/errors.h"
 #include "resp/failure_text.h"
 
@@ -325,6 +327,19 @@ uint64_t Keyspace::BeginHold(const Flush& flush, const Turn& turn) {
   return deps_.flushes.Hold(flush.hold, std::move(hold));
 }
 
+// A write that the watermark overtakes is dead, and runs again. A group that also writes another
+// database, such as that of MOVE, would be left with an unknown outcome. So it gets time to end.
+void Keyspace::WhenDrained(uint16_t dbs, uint64_t until_ms, const Waits::Then& then,
+                           const Turn& turn) {
+  bool is_drained = true;
+  for (uint32_t index = 0; index < deps_.stripes.size() && is_drained; ++index) {
+    std::lock_guard lock(deps_.stripes[index].mutex());
+    is_drained = !deps_.primaries[index].HasGroupAcross(dbs);
+  }
+  if (is_drained || turn.now_ms >= until_ms) return then(turn);
+  deps_.waits.UntilTick([=, this](const Turn& later) { WhenDrained(dbs, until_ms, then, later); });
+}
+
 void Keyspace::OnFlush(LinkId link, const Flush& flush, const Turn& turn) {
   const uint64_t suspended_ms = deps_.settings.request_timeout_ms + kSuspendedAfterMs +
                                 (turn.topology().HasSites() ? kSuspendedForSitesMs : 0);
@@ -340,8 +355,13 @@ void Keyspace::OnFlush(LinkId link, const Flush& flush, const Turn& turn) {
   }
   if (here.has_risen) deps_.events.ForgetCopies(turn);
   if (!may || flush.id == 0) return;
-  if (link == kOwnJob) return OnFlushed(kSelf, {flush.id, here.clock}, turn);
-  turn.out->answers.push_back({link, here.after, Flushed{flush.id, here.clock}});
+  const auto answer = [this, link, id = flush.id, here](const Turn& then) {
+    if (link == kOwnJob) return OnFlushed(kSelf, {id, here.clock}, then);
+    then.out->answers.push_back({link, here.after, Flushed{id, here.clock}});
+  };
+  if (!flush.begins_hold || Sabotaged(deps_.settings.rules.drain_groups)) return answer(turn);
+  // After half of the hold, the coordinator would declare this node absent.
+  WhenDrained(flush.dbs, turn.now_ms + HoldMs(turn) / 4, answer, turn);
 }
 
 void Keyspace::OnFlushed(Peer from, const Flushed& flushed, const Turn& turn) {

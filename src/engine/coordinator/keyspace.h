@@ -46,6 +46,7 @@
 namespace kindred {
 
 class OwnCopy;
+class Primaries;
 
 class Keyspace {
  public:
@@ -63,6 +64,7 @@ class Keyspace {
     Waits& waits;
     Concluder& concluder;
     OwnCopy& own_copy;
+    Primaries& primaries;
   };
   Keyspace(const Deps& deps, uint64_t seed);
 
@@ -197,6 +199,7 @@ class Keyspace {
   void EndHold(const Job& job, const Turn& turn);
   uint64_t HoldMs(const Turn& turn) const;
   uint64_t BeginHold(const Flush& flush, const Turn& turn);
+  void WhenDrained(uint16_t dbs, uint64_t until_ms, const Waits::Then& then, const Turn& turn);
   void GoOnWithHold(Job& job, const Turn& turn);
   void GoOnWithInstall(Job& job, const Turn& turn);
   uint64_t FlushTime(const Job& job, const Turn& turn);

@@ -147,6 +147,9 @@ class Primary final : private HeldGrants::Owner {
   bool idle() const { return !has_queues() && writes_.empty(); }
   // Nothing is being written.
   bool IsAtRest();
+  // Whether an undecided group in flight has keys both inside and outside this bit set of
+  // databases. Shares do not count.
+  bool HasGroupAcross(uint16_t dbs);
   // The record keys that are locked.
   std::vector<std::string> KeysInFlight();
   // Replicas may have writes of this incarnation that this node lacks. It then needs a new

@@ -234,6 +234,21 @@ bool Primary::Yield(uint32_t vnode, const Turn& turn) {
   return !is_open;
 }
 
+bool Primary::HasGroupAcross(uint16_t dbs) {
+  SLOW_CHECK(stripe_.mutex().IsHeld());
+  const auto is_inside = [dbs](const Guarded::Item& item) {
+    return (dbs >> DbOf(item.key) & 1) != 0;
+  };
+  bool has_any = false;
+  writes_.ForEach([&](const PendingWrite& write) {
+    if (!IsCurrent(write) || write.decided() || !write.is_kept_aside()) return;
+    const Guarded& group = write.message();
+    has_any = has_any || (group.decision.empty() && std::ranges::any_of(group.items, is_inside) &&
+                          !std::ranges::all_of(group.items, is_inside));
+  });
+  return has_any;
+}
+
 void Primary::Withdraw(uint32_t vnode) {
   SLOW_CHECK(stripe_.mutex().IsHeld());
   writes_.ForVnode(vnode, [](PendingWrite& write) {

@@ -235,6 +235,7 @@ struct Rules {
   Rule check_lock = true;      // it does not commit once the lock may have lapsed
   Rule date_new_trees = true;  // a share with a new tree has a decision, which a flush can end
   Rule outlive_flush = true;   // a flush of one database drops no undecided write of another
+  Rule drain_groups = true;    // it waits for groups in flight that also write another one
   Rule await_joiner = true;    // commands stay atomic while a joiner's links come up
   Rule split_key_once = true;  // a command that runs key by key writes a repeated key once
 
