@@ -227,6 +227,7 @@ constexpr SessionCommand kClientControlCommands[] = {
                  "<NORMAL|MASTER|SLAVE|REPLICA|PUBSUB>]|[USER username]|[ADDR addr]|[LADDR laddr]|"
                  "[skipme=SKIPME <YES|NO>]|[MAXAGE maxage:integer]>..."},
      .run = Kill,
+     .after_all = true,
      .question = KillQuestion,
      .for_member = KillForMember},
     {.row = {.name = "client|pause",
@@ -273,6 +274,7 @@ constexpr SessionCommand kClientControlCommands[] = {
              .complexity = "Up to O(N) for N clients",
              .arguments = "client-id:integer [unblock-type=TIMEOUT|ERROR]"},
      .run = Unblock,
+     .after_all = true,
      .question = UnblockQuestion,
      .for_member = UnblockForMember},
     {.row = HelpRow("client|help", "5.0.0", "connection", kAclConnection),

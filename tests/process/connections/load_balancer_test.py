@@ -107,6 +107,17 @@ def check_ids(first, second, third):
     check_unknown(first, second)
 
 
+def check_order_with_pushes(first, *waiters):
+    """A client that a transaction releases does not take what it pushes afterwards."""
+    for waiter, release in zip(waiters, (("unblock",), ("kill", "id"))):
+        waiter.send("blpop", "jobs", 0)
+        wait_until(lambda: listed(first, "id", waiter.id, "flags", "b"), 30, "it is blocked")
+        replies = first.pipeline([("del", "jobs"), ("multi",), ("client", *release, waiter.id),
+                                  ("lpush", "jobs", "x"), ("exec",), ("lpop", "jobs")])
+        assert replies[-2:] == [[1, 1], b"x"], (release, replies)
+    assert waiters[0].read() is None and until_closed(waiters[1]) == []
+
+
 def check_kill_filters(first, second, third):
     first("client", "kill", "type", "normal")  # It stays at one node.
     assert first("client", "kill", re.search(rb"addr=(\S+)", second("client", "info"))[1]) == "OK"
@@ -179,8 +190,8 @@ def check_counts(first, second, third):
 
 def test_a_pool_behind_haproxy_sees_one_server(directory):
     proxy = HAProxy(directory, Cluster(directory, 3, OPTIONS).start()).start().wait_ready()
-    for check in (check_ids, check_kill_filters, check_redirect, check_pause, check_scripts,
-                  check_cursors, check_counts):
+    for check in (check_ids, check_order_with_pushes, check_kill_filters, check_redirect,
+                  check_pause, check_scripts, check_cursors, check_counts):
         check(*proxy.pool())
 
 
