@@ -82,7 +82,7 @@ def _setup(machine: dict[str, str]) -> str:
 def _main_tables(lines: list[Line]) -> str:
     absolute = [line for line in lines if not line.baseline]
     return _blocks(rates(absolute), "### Latency and CPU time at full load", _latencies(absolute),
-                   "### Hot keys, scripts and atomic commands",
+                   "### Relative to another load",
                    _relative_rates([line for line in lines if line.baseline]))
 
 
