@@ -157,7 +157,7 @@ void FrameReceiver::GuardOne(Stripe& stripe, const Entry& entry, const Turn& tur
 
   if (expires) deps_.counters.NoteExpired();
   Acknowledge(id, AckFrame::kTaken, result.after);
-  if (result.what == What::kKept) return;
+  if (result.what == What::kPrepared) return;
   if (!Sabotaged(rules.settle_present)) deps_.generations.OnGuardedWrite(entry.vnode, time);
   ++record->pins;
   batch_.push_back({&stripe, record, std::move(result.next)});

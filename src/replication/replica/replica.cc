@@ -130,7 +130,7 @@ GuardResult Guard(Stripe& stripe, std::span<CachedRecord* const> entries, uint32
   }
   if (guarded.IsKeptAside()) {
     stripe.Keep(entries, std::make_shared<const Guarded>(std::move(guarded)), patches);
-    return {What::kKept, stripe.groups_sequence()};
+    return {What::kPrepared, stripe.groups_sequence()};
   }
   return {What::kToWrite, 0, TakeApplied(entries.front()->record, guarded.items.front())};
 }

@@ -38,10 +38,10 @@ bool MayTake(const Stripe& stripe, const CachedRecord& entry, uint32_t vnode, co
 // What a replica makes of one guarded write.
 struct GuardResult {
   enum class What : uint8_t {
-    kKnown,    // it has the write already
-    kRefused,  // for good
-    kKept,     // aside, until its writer says that it is decided
-    kToWrite,  // the caller writes `next`, before anything else looks at the key
+    kKnown,     // it has the write already
+    kRefused,   // for good
+    kPrepared,  // logged, and invisible until its writer announces the decision
+    kToWrite,   // the caller writes `next`, before anything else looks at the key
   };
   What what = What::kKnown;
   uint64_t after = 0;  // the sequence that the answer waits for; 0 for kToWrite
