@@ -17,7 +17,7 @@ from pages import ROOT
 
 COMMAND_SECONDS = 30.0
 # Those of the pages' other machines, as RFC 5737 sets them aside.
-OTHER_ADDRESSES = ("192.0.2.11", "192.0.2.12")
+OTHER_ADDRESSES = ("192.0.2.11", "192.0.2.12", "192.0.2.13")
 
 # `make run` runs the recipe of the Makefile in what would be another terminal, of which only a failure
 # is seen here; it takes the binary as it is. Of other targets it is only seen that they are there.
