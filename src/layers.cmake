@@ -49,7 +49,13 @@ endfunction()
 # kindred_optimize_less(<target>...): saves a quarter of their compile time. Not -O0: the linker may
 # choose their copy of an inline function for the whole program.
 function(kindred_optimize_less)
+  set(options -O1)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13
+      AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+    # -O2 implies these, and the compiler rejects a precompiled header that differs in them.
+    list(APPEND options -munroll-only-small-loops -mvzeroupper)
+  endif()
   foreach(target IN LISTS ARGN)
-    target_compile_options(${target} PRIVATE $<$<NOT:$<CONFIG:Debug>>:-O1>)
+    target_compile_options(${target} PRIVATE "$<$<NOT:$<CONFIG:Debug>>:${options}>")
   endforeach()
 endfunction()
