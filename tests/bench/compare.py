@@ -246,7 +246,7 @@ def chosen_rows(options):
         rows = [*all_rows.usual(options.keys, wait, options.quick, bool(servers.KVROCKS)),
                 *all_rows.collections(options.keys, options.elements, wait, options.quick),
                 *all_rows.pipelines(options.keys, options.quick),
-                *all_rows.beside_itself(options.keys, wait, options.quick)]
+                *all_rows.feature_costs(options.keys, wait, options.quick)]
     if options.published:
         rows = list(published.select(list(rows), options.only).values())
     else:

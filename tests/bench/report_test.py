@@ -28,7 +28,7 @@ PUT = Work("set", 1, DATA, "kindred_load")
 PUT_WAIT = Work("set", 1, DATA, "kindred_load", "wait")
 ROWS = list(all_rows.usual(DATA.keys, "waitaof", kvrocks=True))
 ALL_ROWS = [*ROWS, *all_rows.collections(DATA.keys, 5000, "waitaof"), *all_rows.pipelines(DATA.keys),
-            *all_rows.beside_itself(DATA.keys, "waitaof"), *all_rows.large(DATA.keys)]
+            *all_rows.feature_costs(DATA.keys, "waitaof"), *all_rows.large(DATA.keys)]
 PUBLISHED = published.select(ALL_ROWS)
 THREE = types.SimpleNamespace(endpoints=[(port, "key:") for port in (7001, 7002, 7003)],
                               prefixes=[(7001, "key:")])
@@ -137,7 +137,7 @@ def test_less_than_five_seconds_are_not_published(_):
 
 
 def test_a_full_cache_takes_turns_with_that_of_the_peer(_):
-    (step,) = compared([row for row in all_rows.beside_itself(DATA.keys, "wait")
+    (step,) = compared([row for row in all_rows.feature_costs(DATA.keys, "wait")
                         if "maxmemory" in row.name])
     assert [server for server, _ in step] == [
         "kindred_three_full", "kindred_three", "redis_cluster_full"], step

@@ -123,13 +123,13 @@ def pipelines(keys, quick=False):
         yield Row(f"pipelines, {name}", "kindred_three", work, "redis_always", work, target)
 
 
-def beside_itself(keys, wait, quick=False):
+def feature_costs(keys, wait, quick=False):
     """What it costs to have strict order, more nodes than replicas, or keys that go. A full cache
     is also compared with the peer's, in the same turns."""
     data = Data(keys)
 
     def row(name, ours, work, target=None, plain=None):
-        return Row(f"beside itself, {name}", ours, work, "kindred_three", plain or work, target)
+        return Row(f"feature costs, {name}", ours, work, "kindred_three", plain or work, target)
 
     yield row("strict order, SET on one connection", "kindred_three_strict",
               Work("SET", 1, data, "pipeline", words=("SET",)), 0.7)
@@ -142,7 +142,7 @@ def beside_itself(keys, wait, quick=False):
         for command in ("MGET", "EXISTS"):
             work = Work(f"{command} of {len(COUNTERS)} busy counters", 1, data, "wide read",
                         words=(command,))
-            yield Row(f"beside itself, atomic {work.command} on {nodes} nodes", f"kindred_{nodes}",
+            yield Row(f"feature costs, atomic {work.command} on {nodes} nodes", f"kindred_{nodes}",
                       work, f"kindred_{nodes}_not_atomic", work, 0.6)
 
     def new_keys(tool, *options):
