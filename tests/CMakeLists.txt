@@ -93,8 +93,14 @@ foreach(path IN LISTS unit_paths)
     if(folder STREQUAL "json")
       target_link_libraries(unit_json PRIVATE nlohmann_json::nlohmann_json)
     endif()
+    set(command unit_${folder})
+    if(folder STREQUAL "results" AND KINDRED_SANITIZER STREQUAL "thread")
+      # hnswlib has a mutex for each point. A few graphs fill ThreadSanitizer's table of lock orders,
+      # and its reports then lack the stacks by which tsan.supp recognises the library.
+      set(command ${CMAKE_CURRENT_SOURCE_DIR}/each_case.sh $<TARGET_FILE:unit_results>)
+    endif()
     # At their low priority they may wait minutes for a core.
-    kindred_test(unit_${folder} "unit;check" 600 unit_${folder})
+    kindred_test(unit_${folder} "unit;check" 600 ${command})
   endif()
 endforeach()
 
