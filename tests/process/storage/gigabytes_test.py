@@ -16,6 +16,8 @@ from small_jobs import send
 MAXMEMORY, CACHE = 2 << 30, 1 << 30
 VALUE = os.urandom(10_000)
 KEYS = 2 * MAXMEMORY // len(VALUE)
+# By default, AddressSanitizer's own data adds hundreds of MiB to a node's resident memory.
+os.environ.setdefault("ASAN_OPTIONS", "quarantine_size_mb=16:max_redzone=64:malloc_context_size=2")
 
 
 def disk_bytes(server):
@@ -73,6 +75,7 @@ def test_no_request_fails_and_space_and_memory_stay_bounded(directory):
     assert not any(each.result() for each in floods)
     bank.stop()
     wait_until(lambda: all(disk_bytes(server) < 1.5 * MAXMEMORY for server in cluster), 300)
+    print("MiB of memory at most:", *(peak_memory(server) >> 20 for server in cluster))
     for server in cluster:
         assert peak_memory(server) < CACHE * 9 // 8 + (512 << 20), peak_memory(server) >> 20
         assert "ing writes because" not in server.log_text()
