@@ -10,6 +10,7 @@ import unittest
 
 TESTS = pathlib.Path(__file__).resolve().parent
 CASES = """
+from pathlib import Path
 from unittest import SkipTest
 from kindred import check_time, run
 
@@ -32,6 +33,16 @@ def test_wrong_and_slow(_):
         test_wrong(_)
     finally:
         test_slow(_)
+
+def write_report(folder, name):
+    Path(folder, "second").mkdir()
+    Path(folder, "second", name).write_text("==1==ERROR: AddressSanitizer: heap-use-after-free")
+
+def test_wrong_in_a_server(folder):
+    write_report(folder, "node1.log")
+
+def test_report_as_stored_value(folder):
+    write_report(folder, "000004.log")
 
 run(globals())
 """
@@ -64,6 +75,10 @@ class Summary(unittest.TestCase):
 
     def test_a_skipped_test_has_not_passed(self):
         self.assertIn("one: test_skipped: no disk", self.expect(summary("test_skipped"), 0, 0, 1))
+
+    def test_a_sanitizer_report_in_any_folder_fails_a_case(self):
+        self.expect(summary("test_wrong_in_a_server"), 0, 1, 0)
+        self.expect(summary("test_report_as_stored_value"), 1, 0, 0)
 
     def test_skips_and_retries_inside_a_test_that_passes_are_reported(self):
         self.assertIn("one: test_slow: a reply", self.expect(summary("--except *wrong*"), 1, 0, 1))

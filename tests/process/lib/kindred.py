@@ -36,6 +36,7 @@ ATTEMPTS = 3
 SKIPPED_CODE = 77
 COMPLAINT = re.compile(r"(ERROR: \w+Sanitizer|WARNING: ThreadSanitizer|runtime error:|"
                        r"CHECK\(.*failed).*")
+WRITE_AHEAD_LOG = re.compile(r"\d{6,}\.log")
 
 
 class ReplyError(Exception):
@@ -374,26 +375,30 @@ def temporary_directory():
         shutil.rmtree(directory, ignore_errors=True)
 
 
+def _logs(directory):
+    """The name and the text of each server's log, at any depth."""
+    for folder, _, names in sorted(os.walk(directory)):
+        for name in sorted(names):
+            if name.endswith(".log") and not WRITE_AHEAD_LOG.fullmatch(name):
+                path = pathlib.Path(folder, name)
+                yield path.relative_to(directory), path.read_text(errors="replace")
+
+
 def _logs_of(directory):
-    for name in sorted(os.listdir(directory)):
-        if name.endswith(".log"):
-            with open(os.path.join(directory, name), errors="replace") as log:
-                text = log.read()
-            complaint = COMPLAINT.search(text)
-            # A sanitizer's report is long, and its first lines say most.
-            reported = text[complaint.start():].splitlines()[:200] if complaint else []
-            lines = reported if len(reported) > 15 else text.splitlines()[-15:]
-            print(f"    {name}:", *lines, sep="\n      ")
+    for name, text in _logs(directory):
+        complaint = COMPLAINT.search(text)
+        # A sanitizer's report is long, and its first lines say most.
+        reported = text[complaint.start():].splitlines()[:200] if complaint else []
+        lines = reported if len(reported) > 15 else text.splitlines()[-15:]
+        print(f"    {name}:", *lines, sep="\n      ")
 
 
 def sanitizer_complaint(directory):
     """What a sanitizer has found in any server, or None."""
-    for name in sorted(os.listdir(directory)):
-        if name.endswith(".log"):
-            with open(os.path.join(directory, name), errors="replace") as log:
-                found = COMPLAINT.search(log.read())
-            if found:
-                return f"{name}: {found.group(0)}"
+    for name, text in _logs(directory):
+        found = COMPLAINT.search(text)
+        if found:
+            return f"{name}: {found.group(0)}"
     return None
 
 
