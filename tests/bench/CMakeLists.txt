@@ -50,7 +50,8 @@ kindred_test(bench_quick_transfers bench 300
 if(NOT KINDRED_SANITIZER)
   # hnswlib's prefetching reads beyond its lists.
   kindred_test(bench_quick_search bench 300 ${Python3_EXECUTABLE}
-    ${CMAKE_CURRENT_SOURCE_DIR}/search.py --documents 10000 --texts 0 --vectors 2500 --rounds 1)
+    ${CMAKE_CURRENT_SOURCE_DIR}/search.py --documents 10000 --texts 0 --vectors 2500 --rounds 1
+    --seconds 0.025)
   set_property(TEST bench_quick_search APPEND PROPERTY ENVIRONMENT
     "KINDRED_VECTOR_LOAD=$<TARGET_FILE:vector_load>")
 endif()

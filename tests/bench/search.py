@@ -128,6 +128,7 @@ def send_all(group, commands):
 
 
 def query_ms(group, command, seconds=0.5):
+    """The servers' CPU time for one request, measured over `seconds` of that time."""
     before, requests = group.cpu_seconds(), 0
     with group.servers[0].client(timeout=120.0) as client:
         while group.cpu_seconds() - before < seconds:
@@ -177,7 +178,7 @@ def measure_texts(folder, options):
     print("\n| query | matches of each | Kindred, ms of CPU | RediSearch, ms of CPU | ratio |\n| --- | ---: | ---: | ---: | ---: |")
     for query in queries:
         count, its_count = matches(ours, query[0]), matches(peer, query[0])
-        rounds = [[query_ms(group, ("FT.SEARCH", "texts", *query)) for group in (ours, peer)]
+        rounds = [[query_ms(group, ("FT.SEARCH", "texts", *query), options.seconds) for group in (ours, peer)]
                   for _ in range(options.rounds)]
         cost, its_cost = map(median, zip(*rounds))
         print(f"| `{' '.join(query)}` | {count:,} / {its_count:,} | {cost:.1f} | {its_cost:.1f} | "
@@ -235,7 +236,7 @@ def measure_vectors(folder, options):
     with subprocess.Popen([VECTOR_LOAD, str(server.port), str(options.vectors), "1"], text=True,
                           stdin=subprocess.PIPE, stdout=subprocess.PIPE) as program:
         def turn(ef):
-            print(ef, options.vectors / 100_000, file=program.stdin, flush=True)
+            print(ef, options.seconds, file=program.stdin, flush=True)
             return map(float, program.stdout.readline().split())
 
         assert program.stdout.readline() == "ready\n"
@@ -259,7 +260,9 @@ def main():
     parser.add_argument("--documents", type=int, default=1_000_000, help="a multiple of 10000, or 0 (default: 1000000)")
     parser.add_argument("--texts", type=int, default=60_000, help="default: 60000")
     parser.add_argument("--vectors", type=int, default=100_000, help="default: 100000")
-    parser.add_argument("--rounds", type=int, default=3, help="default: 3")
+    parser.add_argument("--rounds", type=int, default=5, help="default: 5")
+    parser.add_argument("--seconds", type=float, default=5,
+                        help="of each side in a round of text or vector queries (default: 5)")
     options = parser.parse_args()
     for measure, size in ((measure_documents, options.documents), (measure_texts, options.texts),
                           (measure_vectors, options.vectors), (measure_replacing, options.vectors)):
