@@ -11,6 +11,7 @@ All of it is on loopback addresses, and is gone when the script ends.
 """
 
 import argparse
+import functools
 import math
 import pathlib
 import sys
@@ -22,6 +23,8 @@ from faults import partial_partition_test as partition  # noqa: E402
 from faulty_network import RelayedCluster  # noqa: E402
 from kindred import Cluster, temporary_directory  # noqa: E402
 
+# Longer than any pause that a fault causes, or the measurement would cut that short.
+FAULT_SECONDS = 4.0
 LINK_FAULTS = {
     "one link of three is cut": partition.cut,
     "only one side of a link can dial": partition.refuse_dialing,
@@ -36,7 +39,8 @@ NODE_FAULTS = {
     "one node of four leaves": (4, convergence.leave),
     "a fourth node joins": (3, convergence.join),
     "one node of four is cut off for 2 s, one link for 4 s": (4, convergence.isolate_and_heal),
-    "one node of four dies and stays dead": (4, convergence.kill_primary),
+    "one node of four loses a link, and dies 0.1 s later":
+        (4, functools.partial(convergence.kill_primary, seconds=FAULT_SECONDS)),
 }
 
 
@@ -52,7 +56,7 @@ def main():
     print("| --- | ---: | ---: | ---: | ---: |")
     for name, fault in LINK_FAULTS.items():
         with temporary_directory() as directory, RelayedCluster(directory) as cluster:
-            print_row(name, partition.suffer(cluster, fault, seconds=4.0))
+            print_row(name, partition.suffer(cluster, fault, seconds=FAULT_SECONDS))
     for name, (nodes, fault) in NODE_FAULTS.items():
         with temporary_directory() as directory, RelayedCluster(directory, nodes) as cluster:
             outcome = convergence.suffer(cluster, fault)

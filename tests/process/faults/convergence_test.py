@@ -171,12 +171,12 @@ def isolate_and_heal(cluster):
     return cluster[:]
 
 
-def kill_primary(cluster):
+def kill_primary(cluster, seconds=1.0):
     """The last writes of the node that dies reach only some of the other replicas."""
     cluster.cut(cluster[3], cluster[2])
     time.sleep(0.1)
     cluster[3].kill()
-    time.sleep(1.0 * SLOWNESS)
+    time.sleep(seconds * SLOWNESS)
     return cluster[:3]
 
 
