@@ -93,6 +93,10 @@ foreach(path IN LISTS unit_paths)
     if(folder STREQUAL "json")
       target_link_libraries(unit_json PRIVATE nlohmann_json::nlohmann_json)
     endif()
+    if(folder STREQUAL "process" AND NOT KINDRED_SANITIZER)  # which sets up the server's allocator
+      target_link_options(unit_process PRIVATE LINKER:--no-as-needed)
+      target_link_libraries(unit_process PRIVATE PkgConfig::jemalloc)
+    endif()
     set(command unit_${folder})
     if(folder STREQUAL "results" AND KINDRED_SANITIZER STREQUAL "thread")
       # hnswlib has a mutex for each point. A few graphs fill ThreadSanitizer's table of lock orders,

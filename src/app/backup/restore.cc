@@ -1,6 +1,7 @@
 #include "backup/restore.h"
 
 #include <algorithm>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -11,7 +12,6 @@
 #include "base/quoted.h"
 #include "fmt/format.h"
 #include "import/metered_source.h"
-#include "system/start_thread.h"
 #include "tools/interrupt.h"
 
 namespace kindred {
@@ -62,7 +62,7 @@ absl::StatusOr<ExportSummary> PipeAsRdb(RecordFiles& files, const KeySelection& 
                                         absl::FunctionRef<absl::Status(ByteSource&)> load) {
   BytePipe pipe;
   absl::StatusOr<ExportSummary> written;
-  std::thread writer = StartThread([&] {
+  std::thread writer([&] {
     const auto sink = [&](std::string_view bytes) {
       return pipe.Write(bytes) ? absl::OkStatus() : absl::CancelledError();
     };

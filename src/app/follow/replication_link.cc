@@ -8,7 +8,6 @@
 #include "base/number.h"
 #include "base/quoted.h"
 #include "fmt/format.h"
-#include "system/start_thread.h"
 #include "system/wall_clock.h"
 
 namespace kindred {
@@ -73,7 +72,7 @@ absl::StatusOr<bool> ReplicationLink::Sync(StreamPosition* position) {
       {"PSYNC", resumes ? position->id : "?", std::to_string(resumes ? position->offset + 1 : -1)},
       &request);
   if (absl::Status sent = client_.Send(request); !sent.ok()) return sent;
-  receiver_ = StartThread([this] { spool_.Close(Receive()); });
+  receiver_ = std::thread([this] { spool_.Close(Receive()); });
 
   const auto line = ReadLine();
   if (!line.ok()) return line.status();

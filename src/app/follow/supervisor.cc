@@ -5,7 +5,6 @@
 
 #include "fmt/format.h"
 #include "follow/shard_import.h"
-#include "system/start_thread.h"
 #include "system/wall_clock.h"
 
 namespace kindred {
@@ -38,7 +37,7 @@ Supervisor::Supervisor(RedisSource& source, SourceMasters masters, const ShardSe
     own.bytes_per_s = (settings.bytes_per_s + masters_.size() - 1) / masters_.size();
     own.is_cancelled = [this] { return is_stopping_.load(); };
     workers_[i].shard = std::make_unique<Shard>(std::move(own), source_, masters_[i].address);
-    workers_[i].thread = StartThread([&shard = *workers_[i].shard] {
+    workers_[i].thread = std::thread([&shard = *workers_[i].shard] {
       const absl::Status result = ImportShard(shard);
       shard.Update([&](ShardStatus& status) {
         status.has_ended = true;

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "resp/reply_writer.h"
-#include "system/start_thread.h"
 
 namespace kindred {
 namespace {
@@ -162,7 +161,7 @@ bool KeyMigrator::Start(Migration migration) {
   if (lane == lanes_.end() || is_stopping_) return false;
   if (lane->thread.joinable()) lane->thread.join();  // it has nothing left to wait for
   lane->is_busy = true;
-  lane->thread = StartThread([this, lane, migration = std::move(migration)] {
+  lane->thread = std::thread([this, lane, migration = std::move(migration)] {
     const std::string reply = Run(migration, *lane);
     std::lock_guard ending(mutex_);
     lane->is_busy = false;

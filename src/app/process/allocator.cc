@@ -79,6 +79,11 @@ bool ReturnHugePages(extent_hooks_t*, void* address, size_t, size_t offset, size
   return madvise(from, part.end - part.begin, MADV_DONTNEED) != 0 || part != free;
 }
 
+// jemalloc's hook for "may these neighbours become one". False: they may, as none is ever unmapped.
+// The usual hook of jemalloc 5.3.0 first sets up a thread that has only freed so far. That
+// allocates, and so waits for a lock that the thread holds. RocksDB starts such threads.
+bool AllowMerge(extent_hooks_t*, void*, size_t, void*, size_t, bool, unsigned) { return false; }
+
 // Whether the heap asks for huge pages, and the system has any: both can be switched off.
 bool HasHugePages() {
   std::string system;
@@ -88,11 +93,12 @@ bool HasHugePages() {
   return heap == std::string_view("always") && !system.empty() && !system.ends_with("[never]");
 }
 
-// jemalloc's usual hooks, but for the one above.
+// jemalloc's usual hooks, but for the two above.
 extent_hooks_t HooksForHugePages() {
   extent_hooks_t* usual = nullptr;
   CHECK(Get("arena.0.extent_hooks", &usual));
   extent_hooks_t hooks = *usual;
+  hooks.merge = AllowMerge;
   hooks.purge_forced = ReturnHugePages;
   // Other ways to do the same; jemalloc tries them all.
   hooks.purge_lazy = nullptr;

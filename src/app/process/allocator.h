@@ -2,7 +2,7 @@
 #define KINDRED_PROCESS_ALLOCATOR_H_
 
 // The heap: jemalloc, where the executable is linked with it. Under a sanitizer, which brings an
-// allocator of its own, and in unit tests it is not there; then these functions do what they can.
+// allocator of its own, and in most tests it is not there; then these functions do what they can.
 //
 // The heap asks the system for pages of 2 MiB, and keeps them whole. To find out which memory is in
 // use, kernels clear the marks of its pages now and then. The next use of each page sets its mark

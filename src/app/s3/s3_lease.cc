@@ -5,7 +5,6 @@
 
 #include "absl/strings/str_replace.h"
 #include "fmt/format.h"
-#include "system/start_thread.h"
 
 namespace kindred {
 namespace {
@@ -102,7 +101,7 @@ absl::Status S3Lease::Acquire(const OnWarning& on_warning) {
   }
   if (absl::IsAborted(status)) return absl::AlreadyExistsError("it is held");
   if (!status.ok()) return status;
-  renewer_ = StartThread([this] { KeepRenewing(); });
+  renewer_ = std::thread([this] { KeepRenewing(); });
   return absl::OkStatus();
 }
 

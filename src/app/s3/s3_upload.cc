@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "fmt/format.h"
-#include "system/start_thread.h"
 
 namespace kindred {
 namespace {
@@ -91,7 +90,7 @@ void S3Upload::SendPart() {
   Part& part = in_flight_.emplace_back();
   part.bytes = std::exchange(buffer_, std::move(spare));
   const S3Query query = {{"partNumber", std::to_string(parts())}, {"uploadId", upload_id_}};
-  part.sender = StartThread([this, &part, query] {
+  part.sender = std::thread([this, &part, query] {
     part.response = client_->Send({"PUT", object_, query, {}, part.bytes});
   });
 }

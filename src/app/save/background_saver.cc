@@ -15,7 +15,6 @@
 #include "fmt/format.h"
 #include "resp/reply_writer.h"
 #include "system/log.h"
-#include "system/start_thread.h"
 #include "system/wall_clock.h"
 
 namespace kindred {
@@ -93,7 +92,7 @@ bool BackgroundSaver::Start(Job job) {
   if (is_file) is_save_cancelled_ = false;
   lane.is_busy = true;
   lane.reply = job.reply;
-  lane.thread = StartThread(
+  lane.thread = std::thread(
       [this, is_file, job = std::move(job)] { is_file ? RunSave(job) : RunStream(job); });
   return true;
 }

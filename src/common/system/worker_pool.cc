@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "base/check.h"
-#include "system/start_thread.h"
 
 namespace kindred {
 
@@ -21,7 +20,7 @@ thread_local bool is_worker = false;
 WorkerPool::WorkerPool(size_t threads, size_t tasks_max) : tasks_max_(tasks_max) {
   CHECK(threads > 0);
   threads_.reserve(threads);
-  for (size_t i = 0; i < threads; ++i) threads_.push_back(StartThread([this] { Run(); }));
+  for (size_t i = 0; i < threads; ++i) threads_.emplace_back([this] { Run(); });
 }
 
 bool WorkerPool::Post(std::function<void()> task) {

@@ -8,7 +8,6 @@
 #include "fmt/format.h"
 #include "session/server.h"
 #include "state/timeout_extension.h"
-#include "system/start_thread.h"
 #include "system/wall_clock.h"
 
 namespace kindred {
@@ -87,7 +86,7 @@ Loop::~Loop() {
 
 void Loop::Start(const std::vector<std::unique_ptr<Loop>>& all) {
   all_ = &all;
-  thread_ = StartThread([this] { Run(); });
+  thread_ = std::thread([this] { Run(); });
 }
 
 void Loop::Run() {

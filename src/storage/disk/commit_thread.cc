@@ -15,7 +15,6 @@
 #include "rocks/ring_memtable.h"
 #include "rocksdb/perf_level.h"
 #include "store/keys.h"
-#include "system/start_thread.h"
 #include "wal/log_format.h"
 
 namespace kindred {
@@ -160,7 +159,7 @@ void CommitThread::Start(CommitListeners listeners) {
   CHECK(!thread_.joinable());
   listeners_ = std::move(listeners);
   database_.OnFailure([this] { queue_.Wake(); });
-  thread_ = StartThread([this] { Run(); });
+  thread_ = std::thread([this] { Run(); });
 }
 
 void CommitThread::Stop() {

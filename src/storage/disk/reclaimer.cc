@@ -8,7 +8,6 @@
 #include "rocks/level_shape.h"
 #include "rocks/write_throttle.h"
 #include "rocksdb/perf_level.h"
-#include "system/start_thread.h"
 
 namespace kindred {
 
@@ -43,7 +42,7 @@ Reclaimer::Reclaimer(Database& database, const RocksSettings& settings,
 }
 
 void Reclaimer::Start() {
-  thread_ = StartThread([this] { Run(); });
+  thread_ = std::thread([this] { Run(); });
 }
 
 void Reclaimer::Stop() {

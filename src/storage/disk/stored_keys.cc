@@ -7,7 +7,6 @@
 
 #include "base/hash.h"
 #include "disk/page_reader.h"
-#include "system/start_thread.h"
 
 namespace kindred {
 namespace {
@@ -49,7 +48,7 @@ StoredKeys::StoredKeys(const Database& database, size_t filter_bytes_max)
     : database_(database),
       capacity_max_(filter_bytes_max * 8 / BloomFilter::kBitsOfKey),
       misses_left_(kMissesApart),
-      thread_(StartThread([this] { Run(); })) {}
+      thread_([this] { Run(); }) {}
 
 void StoredKeys::Stop() {
   {

@@ -1,6 +1,11 @@
 #include "process/allocator.h"
 
 #include <gtest/gtest.h>
+#include <unistd.h>
+
+#include <array>
+#include <cstdlib>
+#include <thread>
 
 namespace kindred {
 namespace {
@@ -42,6 +47,21 @@ TEST(PartToReturn, LessThanHalfAPageStays) {
   EXPECT_EQ(Returned(500, 1524), (AddressRange{500, 1524}));
   EXPECT_EQ(Returned(1100, 2000), AddressRange());
   EXPECT_EQ(Returned(1100, 3000), AddressRange());  // 948 and 952 KiB of two pages
+}
+
+// Each block is freed by a new thread that allocates nothing, as some of RocksDB's do. The blocks
+// are neighbours, so the allocator merges them. A deadlock is ended by the alarm.
+[[noreturn]] void FreeInNewThreadsAndExit() {
+  alarm(20);
+  KeepHugePagesWhole();
+  std::array<void*, 16> blocks{};
+  for (void*& block : blocks) block = std::malloc(64 * kKiB);
+  for (void* block : blocks) std::thread([block] { std::free(block); }).join();
+  _exit(0);
+}
+
+TEST(KeepHugePagesWholeDeathTest, AThreadMayFreeBeforeItHasAllocated) {
+  EXPECT_EXIT(FreeInNewThreadsAndExit(), testing::ExitedWithCode(0), "");
 }
 
 }  // namespace
