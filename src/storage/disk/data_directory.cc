@@ -47,10 +47,7 @@ absl::Status Explain(const std::string& dir, const rocksdb::Status& status) {
   if (Contains(text, "Permission denied") || Contains(text, "Read-only file system")) {
     return Refuse(fmt::format("the data directory {} cannot be written to: {}", dir, text));
   }
-  const std::string sentence = fmt::format(
-      "the data directory {} cannot be read: {}; keep its files, and restore it or start with an "
-      "empty one",
-      dir, text);
+  const std::string sentence = ExplainUnreadable(dir, text);
   const bool is_damaged = status.IsCorruption() && !Contains(text, "Too many open files");
   return is_damaged ? absl::DataLossError(sentence) : Refuse(sentence);
 }
@@ -105,10 +102,8 @@ absl::Status CheckNothingForeign(const std::string& dir, const std::string& expe
   for (const fs::directory_entry& entry : fs::directory_iterator(dir, error)) {
     std::string name = entry.path().filename().string();
     if (EndsWith(name, ".sst") || EndsWith(name, ".blob") || EndsWith(name, ".log")) {
-      return Refuse(fmt::format(
-          "the data directory {} has {} but lost its file CURRENT; keep its files, and restore "
-          "it or start with an empty one",
-          dir, name));
+      return Refuse(
+          ExplainUnreadable(dir, fmt::format("it has {} but lost its file CURRENT", name)));
     }
     bool left_by_a_start = name == "LOCK" || name == "IDENTITY" || name == "lost+found" ||
                            name == kReserveName || name == kImportMarkerName ||
@@ -303,6 +298,13 @@ absl::StatusOr<OpenDatabase> OpenToRead(const std::string& dir, const RocksSetti
 }
 
 }  // namespace
+
+std::string ExplainUnreadable(std::string_view dir, std::string_view why) {
+  return fmt::format(
+      "the data directory {} cannot be read: {}; keep its files, and restore it or start with an "
+      "empty one, which needs --join if this node is a member of a cluster",
+      dir, why);
+}
 
 uint64_t BytesToOpen(const std::string& dir, const RocksSettings& settings) {
   uint64_t bytes = kBytesToOpen;

@@ -17,6 +17,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -45,6 +46,9 @@ struct OpenDatabase {
   std::shared_ptr<rocksdb::SstFileManager> files;  // deletes those of `db`; null if it only reads
   rocksdb::FileLock* lock = nullptr;  // RocksDB itself takes none for what it only reads
 };
+
+// Tells the operator that the directory cannot be read, why, and what to do.
+std::string ExplainUnreadable(std::string_view dir, std::string_view why);
 
 // What opening the directory's database may write, as what its logs hold goes to tables first; and
 // what is to stay free in any case.

@@ -15,6 +15,7 @@
 #include <utility>
 
 #include "base/hex.h"
+#include "disk/data_directory.h"
 #include "disk/disk_probe.h"
 #include "disk/page_reader.h"
 #include "disk/reserve.h"
@@ -162,8 +163,7 @@ absl::StatusOr<std::unique_ptr<RocksStore>> RocksStore::Open(const std::string& 
   if (status.ok()) status = logs.kept.Load((*database)->db(), meta);
   if (status.ok()) status = CheckColumnsOfStart(**database, settings);
   if (!status.ok()) {
-    return absl::DataLossError(fmt::format("the data directory {} cannot be read: {}", dir,
-                                           std::string(status.message())));
+    return absl::DataLossError(ExplainUnreadable(dir, std::string(status.message())));
   }
   return std::unique_ptr<RocksStore>(
       new RocksStore(*std::move(database), settings, std::move(logs)));

@@ -194,6 +194,39 @@ def test_nothing_is_set_aside_before_the_cluster_has_taken_the_successor(directo
     wait_healed(cluster, server, log)
 
 
+def test_a_member_that_cannot_start_says_how_to_replace_it(directory):
+    cluster = filled(directory, "--vnodes", 16)
+    server = cluster[1]
+    assert server.stop() == 0
+    damage_largest(server, "MANIFEST-*")
+    code, _, error = run_binary(*server.command()[1:])
+    assert code == 1 and "start with an empty one, which needs --join" in error, error
+
+    os.rename(server.directory, server.directory + ".kept")
+    server.start("--join", f"127.0.0.1:{cluster[0].peer_port}").wait_ready()
+    wait_until(lambda: info(server, "kindred")["filling"] == "0", 60.0, "it is filled")
+    assert has_all_by_itself(server)
+
+
+def test_two_members_with_damaged_logs_are_salvaged(directory):
+    cluster = filled(directory, "--vnodes", 16)
+    damaged = cluster[1], cluster[2]
+    for server in damaged:
+        server.kill()
+    for server in damaged:
+        damage_log(server)
+        server.start()
+    for server in damaged:
+        wait_until(lambda: "not accepted yet" in server.log_text(), 30.0, "its successor waits")
+        server.stop()
+    for server in damaged:
+        code, _, error = run_binary("salvage", server.directory)
+        assert code == 0, error
+        server.start()
+    cluster.wait_ready()
+    wait_until(lambda: all(map(has_all_by_itself, cluster)), 60.0, "repair has filled the gaps")
+
+
 def test_the_only_copy_is_never_given_up(directory):
     server = filled(directory, "--replicas", 1, "--write-quorum", 1, "--read-quorum", 1)[0]
     server.kill()
