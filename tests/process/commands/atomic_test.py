@@ -191,31 +191,17 @@ def test_a_key_in_doubt_is_refused_until_a_replica_of_the_decision_returns(direc
     wait_until(leaves_doubt, 200)
 
 
-def fill_lists_of_missed_keys(servers):
-    """Writes new keys until the servers remember no more of them. Returns the MiB of the lists."""
-    client, known = servers[0].client(), None
-    for batch in range(500):  # enough to fill them twice
-        client.pipeline([("SET", f"{batch}:{i:0200}", "") for i in range(1000)])
-        before, known = known, [int(info(server, "all")["missed_keys"]) for server in servers]
-        if known == before and min(known) > 100_000:
-            return 32 * len(servers)
-    raise AssertionError(f"the lists still grow: {known}")
-
-
 def test_memory_stays_level_for_ten_minutes_with_a_node_down(directory):
     cluster = Cluster(directory, 3, ("--cache-bytes", "16mb")).start()
     cluster[2].kill()
-    # Otherwise commit records would fill the lists meanwhile, at the pace of the machine.
-    lists_mib = fill_lists_of_missed_keys(cluster[:2])
     client, mib, count = cluster[0].client(), [], 0
     for _ in range(60):
         until = time.monotonic() + 10
         while time.monotonic() < until:
             count += 1
             assert client(*mset(random.sample(range(10_000), 10), f"{count:0100}")) == "OK"
-        rss = sum(int(info(cluster[i], "memory")["used_memory_rss"]) for i in (0, 1))
-        mib.append((rss >> 20) - lists_mib)
-    print(f"{count} MSETs; MiB of both nodes without those lists, every 10 s: {mib}")
+        mib.append(sum(int(info(cluster[i], "memory")["used_memory_rss"]) for i in (0, 1)) >> 20)
+    print(f"{count} MSETs; MiB of both nodes, every 10 s: {mib}")
     assert max(mib[45:]) < 1.15 * max(mib[:30]), mib
     cluster[2].start()
     cluster.wait_ready()
