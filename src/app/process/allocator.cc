@@ -3,7 +3,9 @@
 #include <jemalloc/jemalloc.h>
 #include <malloc.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 
+#include <array>
 #include <atomic>
 #include <cstdlib>
 #include <fstream>
@@ -79,10 +81,32 @@ bool ReturnHugePages(extent_hooks_t*, void* address, size_t, size_t offset, size
   return madvise(from, part.end - part.begin, MADV_DONTNEED) != 0 || part != free;
 }
 
+// Whether this is a thread of jemalloc, which only returns what has been free for long.
+bool IsPurgingThread() {
+  thread_local const bool is_purging = [] {
+    std::array<char, 16> name{};
+    return prctl(PR_GET_NAME, name.data()) == 0 &&
+           std::string_view(name.data()) == "jemalloc_bg_thd";
+  }();
+  return is_purging;
+}
+
 // jemalloc's hook for "may these neighbours become one". False: they may, as none is ever unmapped.
 // The usual hook of jemalloc 5.3.0 first sets up a thread that has only freed so far. That
 // allocates, and so waits for a lock that the thread holds. RocksDB starts such threads.
-bool AllowMerge(extent_hooks_t*, void*, size_t, void*, size_t, bool, unsigned) { return false; }
+//
+// In a purging thread both are free, and no other thread can take them before this returns. Other
+// threads also merge to enlarge a block that is in use.
+bool AllowMerge(extent_hooks_t*, void* lower, size_t lower_bytes, void*, size_t upper_bytes, bool,
+                unsigned) {
+  if (!IsPurgingThread()) return false;
+  const auto begin = reinterpret_cast<uintptr_t>(lower);
+  const uintptr_t joint = begin + lower_bytes;
+  const AddressRange page = PageFreedByMerge({begin, joint}, {joint, joint + upper_bytes});
+  if (page.begin != page.end)
+    madvise(reinterpret_cast<void*>(page.begin), page.end - page.begin, MADV_DONTNEED);
+  return false;
+}
 
 // Whether the heap asks for huge pages, and the system has any: both can be switched off.
 bool HasHugePages() {
@@ -146,6 +170,13 @@ AddressRange PartToReturn(AddressRange free) {
   const uintptr_t end =
       free.end % kHugePageBytes < kHalf ? free.end - free.end % kHugePageBytes : free.end;
   if (end < begin + kHalf) return {};
+  return {begin, end};
+}
+
+AddressRange PageFreedByMerge(AddressRange lower, AddressRange upper) {
+  const uintptr_t begin = lower.end - lower.end % kHugePageBytes;
+  const uintptr_t end = begin + kHugePageBytes;
+  if (begin == lower.end || begin < lower.begin || end > upper.end) return {};
   return {begin, end};
 }
 

@@ -9,6 +9,7 @@
 // again, and that costs: most of all in a virtual machine, and 512 times as often in small pages.
 // But by itself jemalloc breaks huge ones, as it returns to the system whatever was not used for
 // 10 s, be it 4 KiB. Here what is less than half a page stays, for whoever needs memory next.
+// jemalloc never offers such a piece again, so its page goes back when the last piece joins it.
 //
 // After a burst, such as of thousands of connections, nobody needs it next, and its pieces lie
 // between those of what lives on. So while more is free than in use, every piece goes back.
@@ -51,6 +52,8 @@ struct AddressRange {
   bool operator==(const AddressRange&) const = default;
 };
 AddressRange PartToReturn(AddressRange free);
+// The huge page that two free neighbours cover together and neither does alone, or nothing.
+AddressRange PageFreedByMerge(AddressRange lower, AddressRange upper);
 
 // Whether so much has been freed lately that the small pieces go back, too.
 bool IsAfterBurst(uint64_t free_bytes, uint64_t used_bytes);

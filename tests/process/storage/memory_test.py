@@ -54,6 +54,29 @@ def test_memory_that_is_given_back_leaves_huge_pages_whole(directory):
         assert small_after < small_before + 5 * MIB
 
 
+def test_huge_pages_that_become_free_piece_by_piece_are_given_back(directory):
+    """Each round frees a third of every page, which is too little to go back by itself."""
+    server = Server(os.path.join(directory, "node"), free_port(), "--appendfsync", "no",
+                    "--cache-bytes", "1gb")
+    server.start().wait_ready()
+    if not info(server, "memory")["mem_allocator"].startswith("jemalloc"):
+        raise SkipTest("this system has no huge pages, or another allocator")
+
+    def free_bytes():
+        memory = info(server, "memory")
+        return int(memory["allocator_resident"]) - int(memory["allocator_active"])
+
+    count, value = 1200, "x" * 200_000
+    with server.client(timeout=60.0) as client:
+        assert all(client("set", i, value) == "OK" for i in range(count))
+        for first in range(3):
+            assert all(client("del", i) == 1 for i in range(first, count, 3))
+            wait_until(lambda: free_bytes() < 20 * MIB, 60.0, "the allocator lets go of a third")
+    wait_until(lambda: memory_bytes(server)[0] < resident_bytes(server) + count * len(value) / 2,
+               30.0, "the process has given back half of the values' memory")
+    print(f"    {memory_bytes(server)[0] / MIB:.0f} MiB are left")
+
+
 def test_keys_that_nobody_works_on_take_little_and_are_all_there(directory):
     """More of them than are kept open."""
     count = 50_000
