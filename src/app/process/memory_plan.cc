@@ -12,6 +12,10 @@ constexpr uint64_t kMemtables = 2;
 constexpr uint64_t kBytesOfEntry = 4;
 constexpr uint64_t kBlockBytes = 4096;
 constexpr uint64_t kBlockCacheBytesMin = 8u << 20;  // if there is so much
+// About 20,000 and 300,000 short keys. A replica that has missed 10,000 may have to stream them,
+// which only the list shows (maintenance/catch_up.cc).
+constexpr uint64_t kMissedKeysBytesMin = 2u << 20;
+constexpr uint64_t kMissedKeysBytesMax = 32u << 20;
 
 }  // namespace
 
@@ -29,6 +33,7 @@ MemoryPlan PlanMemory(uint64_t bytes, const MemoryNeed& need) {
   plan.record_bytes = std::min(for_records, rest - for_blocks);
   const uint64_t in_use = need.stored_entries * kBytesOfEntry + need.read_records * kBlockBytes;
   plan.block_bytes = std::min(rest - plan.record_bytes, in_use + kBlockCacheBytesMin);
+  plan.missed_keys_bytes_max = std::clamp(bytes / 8, kMissedKeysBytesMin, kMissedKeysBytesMax);
   return plan;
 }
 

@@ -23,6 +23,8 @@ struct MemoryPlan {
   uint64_t memtable_bytes = 0;      // of one memtable of the records
   uint64_t vector_bytes_max = 0;    // of search indexes; what they use the caches give up
   uint64_t key_uses_bytes_max = 0;  // for LRU and LFU; likewise
+  // Beyond `all_bytes`, and only while a replica is behind (replica/missed_writes.h).
+  uint64_t missed_keys_bytes_max = 0;
 };
 
 struct MemoryNeed {

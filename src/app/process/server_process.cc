@@ -238,6 +238,7 @@ void ServerProcess::MakeServer(uint32_t loops) {
   Settings settings = config_.settings(loops);
   settings.cache_bytes = memory_.record_bytes;
   settings.key_uses_bytes_max = memory_.key_uses_bytes_max;
+  settings.missed_keys_bytes_max = memory_.missed_keys_bytes_max;
   shared_ = std::make_unique<Shared>(settings, *store_, identity_);
   handshake_.vetter = &shared_->guard();
   LuaMeter::SetClock(SteadyClockUs);

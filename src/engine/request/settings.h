@@ -15,8 +15,9 @@ namespace kindred {
 struct Settings {
   uint32_t stripes = 32;  // a flush holds all their locks, of which ThreadSanitizer follows 64
   uint32_t loops = 1;
-  size_t cache_bytes = 256u << 20;        // for all stripes together
-  size_t key_uses_bytes_max = 80u << 20;  // cache/key_uses.h
+  size_t cache_bytes = 256u << 20;           // for all stripes together
+  size_t key_uses_bytes_max = 80u << 20;     // cache/key_uses.h
+  size_t missed_keys_bytes_max = 32u << 20;  // replica/missed_writes.h
   size_t value_bytes_max = 512u << 20;
   uint32_t databases = 16;
   uint64_t request_timeout_ms = 1000;

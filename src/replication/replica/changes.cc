@@ -18,7 +18,8 @@ uint64_t OrderOfId(uint64_t id) { return EntryIndex(0, id); }
 
 }  // namespace
 
-Changes::Changes(uint64_t life) : life_(life) {}
+Changes::Changes(uint64_t life, size_t missed_keys_bytes_max)
+    : life_(life), missed_writes_(missed_keys_bytes_max) {}
 
 void Changes::Note(uint32_t vnode) {
   std::lock_guard lock(mutex_);

@@ -43,7 +43,7 @@ class Changes {
   using Indexes = std::bitset<kFrameEntriesMax>;
 
   // `life` is larger than that of the node's life before.
-  explicit Changes(uint64_t life);
+  Changes(uint64_t life, size_t missed_keys_bytes_max);
   uint64_t life() const { return life_; }
 
   void Note(uint32_t vnode);

@@ -23,10 +23,8 @@ namespace kindred {
 
 class MissedWrites {
  public:
-  // For all peers together: about 300,000 short keys.
-  static constexpr size_t kKeyBytesMax = 32u << 20;
-
-  explicit MissedWrites(size_t key_bytes_max = kKeyBytesMax);
+  // The limit is for all peers together.
+  explicit MissedWrites(size_t key_bytes_max);
 
   // `peer` kSelf: this node may lack what the other replicas have. `record_key` may be empty.
   // `sent_ms`: when the write was made, by the steady clock.

@@ -239,6 +239,24 @@ def test_a_killed_node_catches_up_without_reading_its_data(directory):
     check_time(seconds, AGREEMENT_SECONDS, "catching up")
 
 
+def test_a_node_catches_up_on_more_keys_than_the_others_remember(directory):
+    cluster = Cluster(directory, 3, ("--cache-bytes", "16mb")).start()
+    keys = [f"key:{number}" for number in range(100_000)]
+    cluster[2].kill()
+    wait_until(lambda: nodes_alive(cluster[0]) == nodes_alive(cluster[1]) == 2)
+    with cluster[0].client() as client:
+        for portion in in_portions(keys):
+            assert set(client.pipeline([("set", key, "new") for key in portion])) == {"OK"}
+    # 2 MiB hold about 23,000 of them.
+    assert 10_000 < max(int(info(each, "kindred")["missed_keys"]) for each in cluster[:2]) < 25_000
+    cluster[2].start().wait_ready()
+    cluster.wait_ready()
+    wait_until(lambda: all(info(server, "kindred")[field] == "0" for server in cluster
+                           for field in ("missed_keys", "vnodes_to_compare")), 60.0)
+    copies = own_copies([cluster[2]], {key: {cluster[2].port} for key in keys})
+    assert {by_port[cluster[2].port] for by_port in copies.values()} == {b"new"}
+
+
 # --- moves under transactions ---------------------------------------------------------------------
 
 

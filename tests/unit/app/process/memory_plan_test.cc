@@ -20,6 +20,12 @@ TEST(MemoryPlan, OfVeryLittleEachPartGetsSome) {
   EXPECT_GE(plan.memtable_bytes, kMemtableBytesMin);
 }
 
+TEST(MemoryPlan, MissedKeysTakeAnEighthWithinLimits) {
+  EXPECT_EQ(PlanMemory(1u << 20).missed_keys_bytes_max, 2u << 20);
+  EXPECT_EQ(PlanMemory(64u << 20).missed_keys_bytes_max, 8u << 20);
+  EXPECT_EQ(PlanMemory(uint64_t{8} << 30).missed_keys_bytes_max, 32u << 20);
+}
+
 TEST(MemoryPlan, RecordsGrowIntoAllThatFiltersDoNotNeed) {
   constexpr uint64_t kAll = 1000u << 20;
   MemoryPlan plan = PlanMemory(kAll);

@@ -12,6 +12,7 @@ namespace kindred {
 namespace {
 
 constexpr uint64_t kLife = 100;
+constexpr size_t kMissedKeysBytes = 1u << 20;
 constexpr Peer kNearPeer = 1, kFarPeer = 2;
 constexpr uint32_t kLane = 3, kWrittenVnode = 5;
 constexpr uint64_t kRound = 50;
@@ -42,7 +43,7 @@ bool Acknowledge(Changes& changes, Peer peer, uint64_t id) {
 // --- changes
 
 TEST(Changes, AStandingCountsThem) {
-  Changes changes(kLife);
+  Changes changes(kLife, kMissedKeysBytes);
   EXPECT_EQ(changes.StandingFor(kNearPeer), (Standing{kLife, 0, 0}));
   changes.Note(7);
   changes.Note(7);
@@ -51,7 +52,7 @@ TEST(Changes, AStandingCountsThem) {
 }
 
 TEST(Changes, ALeaseNamesTheVnodesOfThoseThatTheAskerHasNotHeardOf) {
-  Changes changes(kLife);
+  Changes changes(kLife, kMissedKeysBytes);
   changes.Note(1);
   const Standing heard = changes.StandingFor(kNearPeer);
   for (uint32_t vnode : {9, 4, 9, 6}) changes.Note(vnode);
@@ -63,7 +64,7 @@ TEST(Changes, ALeaseNamesTheVnodesOfThoseThatTheAskerHasNotHeardOf) {
 
 TEST(Changes, APeerIsBehindSinceItsOldestUnconfirmedWriteUntilThatIsRepaired) {
   using Times = std::map<Peer, uint64_t>;
-  Changes changes(kLife);
+  Changes changes(kLife, kMissedKeysBytes);
   for (uint64_t i = 0; i < 2; ++i) {
     BeginFrame(changes, kRound + i, {0}, 1000 + i);
     changes.EndWrite(changes.Find(kRound + i), true);
@@ -78,7 +79,7 @@ TEST(Changes, APeerIsBehindSinceItsOldestUnconfirmedWriteUntilThatIsRepaired) {
 }
 
 TEST(Changes, WhoHasHeardOfAllIsToldOfNone) {
-  Changes changes(kLife);
+  Changes changes(kLife, kMissedKeysBytes);
   changes.Note(1);
   const Lease lease = changes.LeaseFor(kNearPeer, changes.StandingFor(kNearPeer));
   EXPECT_FALSE(lease.all);
@@ -87,7 +88,7 @@ TEST(Changes, WhoHasHeardOfAllIsToldOfNone) {
 }
 
 TEST(Changes, WhatWasHeardOfAnotherLifeIsWorthNothing) {
-  Changes changes(kLife);
+  Changes changes(kLife, kMissedKeysBytes);
   changes.Note(1);
   for (uint64_t life : {uint64_t{0}, kLife - 1, kLife + 1}) {
     const Lease lease = changes.LeaseFor(kNearPeer, {life, 1, 0});
@@ -98,7 +99,7 @@ TEST(Changes, WhatWasHeardOfAnotherLifeIsWorthNothing) {
 
 TEST(Changes, OnlyTheLastAreKnownOneByOne) {
   constexpr uint64_t kRemembered = 256;
-  Changes changes(kLife);
+  Changes changes(kLife, kMissedKeysBytes);
   for (uint32_t vnode = 0; vnode <= kRemembered; ++vnode) changes.Note(vnode);
   EXPECT_TRUE(changes.LeaseFor(kNearPeer, {kLife, 0, 0}).all) << "the first has been forgotten";
   const Lease lease = changes.LeaseFor(kNearPeer, {kLife, 1, 0});
@@ -109,7 +110,7 @@ TEST(Changes, OnlyTheLastAreKnownOneByOne) {
 }
 
 TEST(Changes, WhoSeemsToHaveHeardOfMoreThanThereAreIsToldAll) {
-  Changes changes(kLife);
+  Changes changes(kLife, kMissedKeysBytes);
   changes.Note(1);
   EXPECT_TRUE(changes.LeaseFor(kNearPeer, {kLife, 2, 0}).all);
 }
@@ -128,7 +129,7 @@ class ChangesOfAWrite : public testing::Test {
   bool IsBehind(Peer peer) const { return Behind(peer) == Numbers{kWrittenVnode}; }
   uint64_t Missed(Peer peer) const { return changes_.StandingFor(peer).missed; }
 
-  Changes changes_{kLife};
+  Changes changes_{kLife, kMissedKeysBytes};
 };
 
 TEST_F(ChangesOfAWrite, WhoHasNotAnsweredItIsBehind) {
@@ -334,7 +335,7 @@ TEST_F(ChangesOfAWrite, AKeyIsUndecidedAsLongAsOneOfItsWritesIs) {
 // --- what is kept for repair
 
 TEST(Changes, ADecidedWriteThatStaysUnansweredIsMissed) {
-  Changes changes(kLife);
+  Changes changes(kLife, kMissedKeysBytes);
   BeginFrame(changes, kRound);
   Acknowledge(changes, kNearPeer, kRound);
   changes.EndWrite(changes.Find(kRound), true);
@@ -347,7 +348,7 @@ TEST(Changes, ADecidedWriteThatStaysUnansweredIsMissed) {
 }
 
 TEST(Changes, AWriteThatWasGivenUpMayBeAtOthersOnly) {
-  Changes changes(kLife);
+  Changes changes(kLife, kMissedKeysBytes);
   BeginFrame(changes, kRound);
   changes.EndWrite(changes.Find(kRound), false);
   changes.SweepUnanswered();

@@ -11,7 +11,7 @@ namespace kindred {
 namespace {
 
 TEST(MissedWrites, KeysAreKeptOnceAndTakenInPortions) {
-  MissedWrites missed;
+  MissedWrites missed(1000);
   for (const char* key : {"b", "a", "b", "c"}) missed.Add(1, 5, key);
   missed.Add(2, 6);
   EXPECT_EQ(missed.TakeKeys(1, 2), (std::vector<std::string>{"a", "b"}));
@@ -31,7 +31,7 @@ TEST(MissedWrites, WithoutRoomOnlyTheVnodeIsKept) {
 }
 
 TEST(MissedWrites, AHeldLagOutlastsTheVnodes) {
-  MissedWrites missed;
+  MissedWrites missed(1000);
   missed.HoldLag(1);
   EXPECT_TRUE(missed.OldestMs().empty());
   missed.Add(1, 5, "a", 70);
