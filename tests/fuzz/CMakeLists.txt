@@ -18,7 +18,7 @@ set(fuzz_flags -std=c++20 -O1 -gline-tables-only -Wall -Wextra -fno-omit-frame-p
   -I${CMAKE_SOURCE_DIR})
 set(fuzz_libraries -lfmt -lxxhash -labsl_hash -labsl_city -labsl_low_level_hash -labsl_raw_hash_set
   -labsl_status -labsl_statusor -labsl_strings -labsl_throw_delegate -labsl_base -labsl_cord
-  -llua5.1-c++ -lre2 -lstemmer -lutf8proc)
+  -llua5.1-c++ -lre2 -lstemmer -lutf8proc -lisal)
 
 # kindred_fuzzer(<name> <folders or single sources of src/ that it is made of>...)
 function(kindred_fuzzer name)

@@ -1,29 +1,15 @@
 #include "follow/redis_url.h"
 
-#include <charconv>
 #include <cstdlib>
 #include <optional>
 #include <string>
 
 #include "absl/strings/str_replace.h"
+#include "url/percent_encoding.h"
+#include "url/url.h"
 
 namespace kindred {
 namespace {
-
-std::optional<std::string> DecodeUserInfo(std::string_view text) {
-  std::string decoded;
-  for (size_t i = 0; i < text.size(); ++i) {
-    auto byte = static_cast<uint8_t>(text[i]);
-    if (byte == '%') {
-      const char* digits = text.data() + i + 1;
-      i += 2;
-      if (i >= text.size() || std::from_chars(digits, digits + 2, byte, 16).ptr != digits + 2)
-        return std::nullopt;
-    }
-    decoded.push_back(static_cast<char>(byte));
-  }
-  return decoded;
-}
 
 absl::Status BadUrl() {
   return absl::InvalidArgumentError(
@@ -43,21 +29,22 @@ absl::StatusOr<RedisUrl> ParseRedisUrl(std::string_view text) {
   RedisUrl url;
   url.tls = text.starts_with("rediss") || text.starts_with("valkeys");
   text.remove_prefix(text.find("//") + 2);
+  // Unlike in other URLs, a password may have @, /, ? and # as they are.
   if (const size_t at = text.rfind('@'); at != std::string_view::npos) {
     const std::string_view login = text.substr(0, at);
     const size_t colon = login.find(':');
     const bool has_user = colon != std::string_view::npos;
-    const auto user = DecodeUserInfo(has_user ? login.substr(0, colon) : "");
-    const auto password = DecodeUserInfo(has_user ? login.substr(colon + 1) : login);
+    const auto user = PercentDecode(has_user ? login.substr(0, colon) : "");
+    const auto password = PercentDecode(has_user ? login.substr(colon + 1) : login);
     if (!user || !password) return BadUrl();
     url.credentials = {*user, *password};
     text.remove_prefix(at + 1);
   }
-  if (text.ends_with("/0")) text.remove_suffix(1);
-  if (text.ends_with('/')) text.remove_suffix(1);
-  if (text.empty() || text.find_first_of("/?#") != std::string_view::npos) return BadUrl();
-  const bool has_port = !text.ends_with(']') && text.find(':') != std::string_view::npos;
-  const auto address = ParseHostAndPort(std::string(text) + (has_port ? "" : ":6379"));
+  const std::optional<Url> rest = Url::Parse("redis://" + std::string(text));
+  if (!rest || (rest->path != "/" && rest->path != "/0") || text.find_first_of("?#") != text.npos)
+    return BadUrl();
+  const auto address =
+      ParseHostAndPort(rest->host + ":" + (rest->port.empty() ? "6379" : rest->port));
   if (!address.ok()) return BadUrl();
   url.address = *address;
   return url;

@@ -4,10 +4,13 @@
 
 #include <algorithm>
 #include <initializer_list>
+#include <optional>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "fmt/format.h"
+#include "url/percent_encoding.h"
+#include "url/url.h"
 
 namespace kindred {
 namespace {
@@ -31,39 +34,19 @@ std::string FirstVariableOf(VariableLookup variable, std::initializer_list<const
   return {};
 }
 
-bool IsAlnumOr(char c, std::string_view others) {
-  return absl::ascii_isalnum(c) || others.find(c) != std::string_view::npos;
-}
-
 bool HasOnlyAlnumOr(std::string_view text, std::string_view others) {
-  return std::ranges::all_of(text, [&](char c) { return IsAlnumOr(c, others); });
+  return std::ranges::all_of(
+      text, [&](char c) { return absl::ascii_isalnum(c) || others.find(c) != others.npos; });
 }
 
 bool HasControlCharacter(std::string_view text) {
   return std::ranges::any_of(text, absl::ascii_iscntrl);
 }
 
-std::string UriEncode(std::string_view text, std::string_view kept) {
-  std::string encoded;
-  for (const char c : text) {
-    encoded +=
-        IsAlnumOr(c, kept) ? std::string(1, c) : fmt::format("%{:02X}", static_cast<uint8_t>(c));
-  }
-  return encoded;
-}
-
-bool IsEndpoint(std::string_view url) {
-  if (!url.starts_with("http://") && !url.starts_with("https://")) return false;
-  url.remove_prefix(url.find("//") + 2);
-  return !url.empty() && IsAlnumOr(url.front(), "[") && HasOnlyAlnumOr(url, "-._~:/[]");
-}
-
-// REQUIRES: IsEndpoint(url)
-std::string HostOfEndpoint(std::string_view url) {
-  url.remove_prefix(url.find("//") + 2);
-  url = url.substr(0, url.find('/'));
-  return absl::AsciiStrToLower(
-      std::string(url.ends_with(']') ? url : url.substr(0, url.rfind(':'))));
+// The signature covers the path as it is written, so it must need no encoding.
+bool IsEndpoint(const std::string& text) {
+  return (text.starts_with("http://") || text.starts_with("https://")) &&
+         HasOnlyAlnumOr(text, "-._~:/[]") && Url::Parse(text).has_value();
 }
 
 std::string AwsHost(std::string_view service, const std::string& region) {
@@ -72,15 +55,14 @@ std::string AwsHost(std::string_view service, const std::string& region) {
 }
 
 // As in the AWS SDKs, a token goes without TLS only to loopback and to the agents of ECS and EKS.
-bool IsContainerEndpoint(std::string_view url) {
+bool IsContainerEndpoint(const std::string& text) {
   constexpr std::string_view kHosts[] = {"localhost", "[::1]", "169.254.170.2", "169.254.170.23",
                                          "[fd00:ec2::23]"};
-  const std::string_view origin = url.substr(0, url.find('/', url.find("//") + 2));
-  if (!IsEndpoint(origin) || HasControlCharacter(url)) return false;
-  const std::string host = HostOfEndpoint(origin);
+  const std::optional<Url> url = Url::Parse(text);
+  if (!url || url->scheme != "http") return url && url->scheme == "https";
   in_addr address = {};
-  return url.starts_with("https://") || std::ranges::count(kHosts, host) > 0 ||
-         (host.starts_with("127.") && inet_pton(AF_INET, host.c_str(), &address) == 1);
+  return std::ranges::count(kHosts, url->host) > 0 ||
+         (url->host.starts_with("127.") && inet_pton(AF_INET, url->host.c_str(), &address) == 1);
 }
 
 absl::Status ReadWebIdentity(VariableLookup variable, const std::string& region,
@@ -149,8 +131,8 @@ absl::Status ReadEncryption(VariableLookup variable, S3Settings* settings) {
 
 // R2 refuses parts of different sizes only when all are uploaded, so it is known by its name.
 absl::Status ReadPartSize(VariableLookup variable, S3Settings* settings) {
-  const bool is_r2 = !settings->endpoint.empty() &&
-                     HostOfEndpoint(settings->endpoint).ends_with(".r2.cloudflarestorage.com");
+  const std::optional<Url> url = Url::Parse(settings->endpoint);
+  const bool is_r2 = url && url->host.ends_with(".r2.cloudflarestorage.com");
   size_t mib = is_r2 ? kR2PartMib : 0;
   const std::string text = FirstVariableOf(variable, {"KINDRED_S3_PART_MIB"});
   if (!text.empty() && (!absl::SimpleAtoi(text, &mib) || mib < kPartMibMin || mib > kPartMibMax)) {
@@ -214,7 +196,7 @@ std::string S3Url::Text() const {
 std::string EncodeS3Query(const S3Query& query) {
   std::string text;
   for (const auto& [name, value] : query)
-    text += fmt::format("{}{}={}", text.empty() ? "" : "&", name, UriEncode(value, "-._~"));
+    text += fmt::format("{}{}={}", text.empty() ? "" : "&", name, PercentEncode(value, "-._~"));
   return text;
 }
 
@@ -241,7 +223,7 @@ absl::StatusOr<S3Settings> S3Settings::Read(VariableLookup variable) {
 }
 
 std::string S3Settings::HttpUrl(const S3Url& object, const S3Query& query) const {
-  std::string url = UrlOfBucket(*this, object.bucket) + "/" + UriEncode(object.key, "-._~/");
+  std::string url = UrlOfBucket(*this, object.bucket) + "/" + PercentEncode(object.key, "-._~/");
   if (!query.empty()) url += "?" + EncodeS3Query(query);
   return url;
 }

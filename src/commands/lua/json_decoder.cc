@@ -3,10 +3,12 @@
 
 #include <strings.h>
 
+#include <charconv>
 #include <cstdint>
 #include <cstdlib>
 #include <cstring>
 
+#include "base/utf8.h"
 #include "lua/api.h"
 #include "lua/json_library.h"
 
@@ -15,28 +17,9 @@ namespace {
 
 // The value of four hexadecimal digits, or -1.
 int ReadHex4(const char* digits) {
-  int value = 0;
-  for (int i = 0; i < 4; ++i) {
-    const char c = digits[i];
-    const int lower = c | 0x20;
-    if (c >= '0' && c <= '9') {
-      value = value * 16 + (c - '0');
-    } else if (lower >= 'a' && lower <= 'f') {
-      value = value * 16 + (lower - 'a' + 10);
-    } else {
-      return -1;
-    }
-  }
-  return value;
-}
-
-void AppendUtf8(int code, LuaBuffer& out) {
-  if (code < 0x80) return out.Append(static_cast<char>(code));
-  const int following = code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
-  out.Append(static_cast<char>((0xff80 >> following) | (code >> (6 * following))));
-  for (int i = following - 1; i >= 0; --i) {
-    out.Append(static_cast<char>(0x80 | ((code >> (6 * i)) & 0x3f)));
-  }
+  uint16_t value = 0;
+  const char* const end = std::from_chars(digits, digits + strnlen(digits, 4), value, 16).ptr;
+  return end - digits == 4 ? value : -1;
 }
 
 // What strtod reads and JSON forbids: a plus, leading zeros, hexadecimal, inf and nan.
@@ -233,7 +216,7 @@ class JsonDecoder {
       next_ += 6;
     }
     next_ += 6;
-    AppendUtf8(code, text);
+    text.Append(EncodeUtf8(code));
     return true;
   }
 

@@ -1,5 +1,8 @@
 #include "resp/inline_arguments.h"
 
+#include <charconv>
+#include <cstdint>
+
 namespace kindred {
 namespace {
 
@@ -9,14 +12,6 @@ bool IsSpace(char c) { return c == ' ' || (c >= '\t' && c <= '\r'); }
 // What ends a word that is not quoted. Redis leaves vertical tab and form feed out here: they
 // may stand inside a word, though not at its beginning.
 bool EndsPlainWord(char c) { return c == ' ' || c == '\n' || c == '\r' || c == '\t'; }
-
-// -1: not a hexadecimal digit.
-int HexDigit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
 
 char Unescape(char c) {
   switch (c) {
@@ -72,10 +67,11 @@ class LineReader {
   }
 
   void ReadEscape() {
-    const int high = at_ + 2 < line_.size() ? HexDigit(line_[at_ + 1]) : -1;
-    const int low = at_ + 2 < line_.size() ? HexDigit(line_[at_ + 2]) : -1;
-    if (line_[at_] == 'x' && high >= 0 && low >= 0) {
-      bytes_->push_back(static_cast<char>(high * 16 + low));
+    const std::string_view hex = line_.substr(at_ + 1, 2);
+    uint8_t byte = 0;
+    const char* const end = std::from_chars(hex.data(), hex.data() + hex.size(), byte, 16).ptr;
+    if (line_[at_] == 'x' && end - hex.data() == 2) {
+      bytes_->push_back(static_cast<char>(byte));
       at_ += 3;
     } else {
       bytes_->push_back(Unescape(line_[at_++]));

@@ -4,8 +4,7 @@
 #include <set>
 #include <string_view>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/str_cat.h"
+#include "url/percent_encoding.h"
 
 namespace kindred {
 namespace {
@@ -39,13 +38,7 @@ void CountReplicas(const ClusterView& view, const std::set<Peer>& members, SiteF
 }  // namespace
 
 std::string EncodedZone(std::string_view zone) {
-  std::string name;
-  for (const char each : zone) {
-    const auto byte = static_cast<unsigned char>(each);
-    const bool is_plain = absl::ascii_isalnum(byte) || each == '-' || each == '_' || each == '.';
-    name += is_plain ? std::string(1, each) : absl::StrCat("%", absl::Hex(byte, absl::kZeroPad2));
-  }
-  return name;
+  return PercentEncode(zone, "-_.", /*lower_case=*/true);
 }
 
 std::vector<SiteFacts> SiteFactsOf(const ClusterView& view,

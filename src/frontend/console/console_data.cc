@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "base/utf8.h"
 #include "nlohmann/json.hpp"
 #include "session/server.h"
 #include "session/session.h"
@@ -21,11 +22,7 @@ constexpr size_t kShownElementBytesMax = size_t{1} << 10;
 
 std::string BytesAsCodePoints(std::string_view bytes) {
   std::string utf8;
-  for (const char each : bytes) {
-    const auto byte = static_cast<unsigned char>(each);
-    if (byte >= 0x80) utf8 += static_cast<char>(0xc0 | byte >> 6);
-    utf8 += static_cast<char>(byte >= 0x80 ? byte & 0xbf : byte);
-  }
+  for (const char byte : bytes) utf8 += EncodeUtf8(static_cast<uint8_t>(byte));
   return utf8;
 }
 

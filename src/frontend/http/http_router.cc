@@ -1,11 +1,13 @@
 #include "http/http_router.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "fmt/format.h"
-#include "http/percent_encoding.h"
+#include "url/percent_encoding.h"
 
 namespace kindred {
 namespace {
@@ -27,6 +29,22 @@ std::optional<std::string_view> MatchPath(std::string_view pattern, std::string_
   return key;
 }
 
+// "a=1&b=x+y", where + is a space. Nothing if it is malformed, or has a name twice.
+std::optional<HttpFields> ParseQuery(std::string query) {
+  std::ranges::replace(query, '+', ' ');
+  const std::vector<std::string> parameters = absl::StrSplit(query, '&', absl::SkipEmpty());
+  HttpFields fields;
+  std::set<std::string> names;
+  for (const std::string_view parameter : parameters) {
+    const size_t equals = std::min(parameter.find('='), parameter.size());
+    auto name = PercentDecode(parameter.substr(0, equals));
+    auto value = PercentDecode(parameter.substr(std::min(equals + 1, parameter.size())));
+    if (!name || !value || !names.insert(*name).second) return std::nullopt;
+    fields.emplace_back(*std::move(name), *std::move(value));
+  }
+  return fields;
+}
+
 HttpResponse NoRoute(const HttpRequest& request, const std::vector<std::string_view>& methods) {
   if (std::ranges::count(kKnownMethods, request.method) == 0) {
     return HttpError(501, "not_implemented", "no path takes this method");
@@ -46,7 +64,7 @@ HttpResponse NoRoute(const HttpRequest& request, const std::vector<std::string_v
 std::variant<const HttpRoute*, HttpResponse> FindRoute(const HttpRoutes& routes,
                                                        HttpRequest* request) {
   if (const size_t mark = request->path.find('?'); mark != std::string::npos) {
-    std::optional<HttpFields> query = ParseQuery(std::string_view(request->path).substr(mark + 1));
+    std::optional<HttpFields> query = ParseQuery(request->path.substr(mark + 1));
     if (!query) {
       return HttpError(400, "bad_request", "the query has a malformed % escape, or a name twice");
     }

@@ -9,8 +9,8 @@
 #include "base/number.h"
 #include "causal/token.h"
 #include "fmt/format.h"
-#include "http/percent_encoding.h"
 #include "nlohmann/json.hpp"
+#include "url/percent_encoding.h"
 
 namespace kindred {
 namespace {

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
-#include "http/percent_encoding.h"
 #include "nlohmann/json.hpp"
+#include "url/percent_encoding.h"
 
 namespace kindred {
 namespace {
@@ -89,7 +89,7 @@ HttpResponse ResponseOfBatch(const KeyBatch& batch, const BatchOutcome& outcome)
 HttpResponse ResponseOfPage(const std::vector<std::string>& keys,
                             const std::optional<std::string>& cursor) {
   nlohmann::json json = {{"keys", nlohmann::json::array()}, {"cursor", nullptr}};
-  for (const std::string& key : keys) json["keys"].push_back(PercentEncode(key));
+  for (const std::string& key : keys) json["keys"].push_back(PercentEncode(key, "-._~:"));
   if (cursor) json["cursor"] = *cursor;
   return JsonResponse(200, json);
 }

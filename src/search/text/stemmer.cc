@@ -1,14 +1,13 @@
 #include "text/stemmer.h"
 
 #include <libstemmer.h>
-#include <utf8proc.h>
 
 #include <algorithm>
 #include <cstddef>
-#include <cstdint>
 #include <map>
 #include <memory>
-#include <span>
+
+#include "base/utf8.h"
 
 namespace kindred::search {
 
@@ -22,15 +21,6 @@ constexpr std::string_view kLanguages[] = {
     "finnish", "french",   "german",     "greek",   "hindi",     "hungarian",  "indonesian",
     "irish",   "italian",  "lithuanian", "nepali",  "norwegian", "portuguese", "romanian",
     "russian", "serbian",  "spanish",    "swedish", "tamil",     "turkish",    "yiddish"};
-
-bool IsUtf8(std::span<const uint8_t> bytes) {
-  for (int32_t code = 0; !bytes.empty();) {
-    const ptrdiff_t length = utf8proc_iterate(bytes.data(), std::ssize(bytes), &code);
-    if (length <= 0) return false;
-    bytes = bytes.subspan(length);
-  }
-  return true;
-}
 
 }  // namespace
 
@@ -46,7 +36,7 @@ std::string Stem(const std::string& language, std::string_view word) {
     stemmer.reset(sb_stemmer_new(language.c_str(), nullptr), sb_stemmer_delete);
 
   const auto* const bytes = reinterpret_cast<const sb_symbol*>(word.data());
-  if (stemmer == nullptr || word.size() > kStemmedBytesMax || !IsUtf8({bytes, word.size()}))
+  if (stemmer == nullptr || word.size() > kStemmedBytesMax || !IsUtf8(word))
     return std::string(word);
   const sb_symbol* const stem =
       sb_stemmer_stem(stemmer.get(), bytes, static_cast<int>(word.size()));

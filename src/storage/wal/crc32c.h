@@ -1,4 +1,5 @@
-// CRC-32C, the checksum of RocksDB's logs and blob files. Pure functions.
+// CRC-32C, the checksum of RocksDB's logs and blob files. ISA-L picks the fastest instructions that
+// the processor has, on x86-64 and on arm64. A pure function.
 //
 // Debian builds RocksDB for processors without SSE 4.2. Where it is linked statically, the linker
 // points its calls here (`--wrap` in src/CMakeLists.txt).

@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/utf8.h"
 #include "fmt/format.h"
 #include "json/json_value.h"
 #include "json/regex_matcher.h"
@@ -21,21 +22,6 @@ bool IsOfPathName(char c) {
          std::string_view("-_`~+#%$^/:").find(c) != std::string_view::npos;
 }
 
-// The bytes of the character with which `text` begins; 0: it is no UTF-8.
-size_t Utf8CharacterBytes(std::string_view text) {
-  const auto first = static_cast<uint8_t>(text.front());
-  if (first < 0x80) return 1;
-  const size_t bytes = first < 0xc2 || first > 0xf4 ? 0 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
-  if (bytes > text.size()) return 0;
-  // The second byte rules out overlong forms, surrogates, and what is beyond Unicode.
-  int low = first == 0xe0 ? 0xa0 : first == 0xf0 ? 0x90 : 0x80;
-  int high = first == 0xed ? 0x9f : first == 0xf4 ? 0x8f : 0xbf;
-  for (size_t i = 1; i < bytes; ++i, low = 0x80, high = 0xbf) {
-    if (static_cast<uint8_t>(text[i]) < low || static_cast<uint8_t>(text[i]) > high) return 0;
-  }
-  return bytes;
-}
-
 // One method for each rule of the grammar.
 class PathParser {
  public:
@@ -43,10 +29,8 @@ class PathParser {
 
   JsonPath Path() {
     // A name may become that of a member.
-    for (size_t bytes = 0; at_ < text_.size(); at_ += bytes) {
-      bytes = Utf8CharacterBytes(text_.substr(at_));
-      Expect(bytes > 0, "UTF-8");
-    }
+    at_ = FindInvalidUtf8(text_);
+    Expect(at_ == std::string_view::npos, "UTF-8");
     const bool is_rooted = !JsonPath::IsLegacy(text_);
     at_ = is_rooted || text_ == "." ? 1 : 0;
     JsonPath path = {!is_rooted, Steps()};

@@ -151,16 +151,6 @@ bool IsInResult(CharacterSet::Operation operation, bool is_in_left, bool is_in_r
 
 }  // namespace
 
-Utf8Character Utf8Character::FirstOf(std::string_view text) {
-  const auto first = static_cast<uint8_t>(text.front());
-  if (first < 0x80) return {first, text.substr(0, 1)};
-  const size_t size = first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
-  Utf8Character character = {first & (0x7fu >> size), text.substr(0, size)};
-  for (const char byte : character.bytes.substr(1))
-    character.code = character.code << 6 | (byte & 0x3f);
-  return character;
-}
-
 bool IsWhiteSpace(char32_t code) { return IsInRanges(code, kWhiteSpace); }
 
 bool IsWordCharacter(const Utf8Character& character) { return IsInTable(character, WordTable()); }

@@ -14,6 +14,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/utf8.h"
 #include "json/json_work.h"
 
 namespace re2 {
@@ -24,15 +25,6 @@ namespace kindred {
 
 inline constexpr std::string_view kRegexTooLarge =
     "ERR a regular expression in the path is too large";
-
-struct Utf8Character {
-  char32_t code = 0;
-  std::string_view bytes;
-
-  // The one with which `text` begins. Other bytes than UTF-8 give some character.
-  // REQUIRES: it is not empty
-  static Utf8Character FirstOf(std::string_view text);
-};
 
 bool IsWhiteSpace(char32_t code);
 bool IsWordCharacter(const Utf8Character& character);

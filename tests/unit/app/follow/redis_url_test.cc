@@ -20,11 +20,13 @@ TEST(RedisUrl, HasTheFormsOfRedisCli) {
   EXPECT_EQ(FieldsOfUrl("rediss://me:p:@w@host:1/0"), "true|me|p:@w|host|1");
   EXPECT_EQ(FieldsOfUrl("redis://pw@[::1]/"), "false||pw|::1|6379");
   EXPECT_EQ(FieldsOfUrl("redis://:pw@[::1]:2"), "false||pw|::1|2");
+  EXPECT_EQ(FieldsOfUrl("valkey://:a/b?c#d+e@my_host"), "false||a/b?c#d+e|my_host|6379");
 }
 
 TEST(RedisUrl, RefusesOtherForms) {
-  for (const char* text : {"redis://", "http://h", "redis://h/3", "redis://h:0", "redis://h:x",
-                           "redis://%4@h", "redis://%zz@h", "redis://h?db=1"}) {
+  for (const char* text :
+       {"redis://", "http://h", "redis://h/3", "redis://h:0", "redis://h:x", "redis://%4@h",
+        "redis://%zz@h", "redis://h?db=1", "redis:///0", "redis://h:65537"}) {
     EXPECT_EQ(FieldsOfUrl(text), "refused") << text;
   }
 }

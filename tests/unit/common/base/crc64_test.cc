@@ -24,10 +24,11 @@ TEST(Crc64, AgreesWithRedis) {
   EXPECT_EQ(Crc64(std::string_view("\x00\x01\x61\x0a\x00", 5)), 0xb47d368f9beffebf);
 }
 
-TEST(Crc64, EightBytesAtATimeIsTheSameAsOne) {
+TEST(Crc64, AgreesWithABitwiseOneForEachLength) {
   std::string bytes;
-  for (int i = 0; i < 100; ++i) {
+  for (int i = 0; i < 600; ++i) {
     EXPECT_EQ(Crc64(bytes), SlowCrc64(bytes)) << i;
+    EXPECT_EQ(Crc64(bytes.substr(i / 3), Crc64(bytes.substr(0, i / 3))), SlowCrc64(bytes)) << i;
     bytes.push_back(static_cast<char>(i * 37 + 200));
   }
 }

@@ -14,7 +14,7 @@ TEST(Crc32c, HasTheStandardCheckValue) { EXPECT_EQ(ExtendCrc32c(0, "123456789"),
 TEST(Crc32c, AgreesWithABitwiseOneForEachLengthAndCut) {
   Random random(1);
   std::string bytes;
-  for (uint32_t bitwise = ~0u; bytes.size() < 100;) {
+  for (uint32_t bitwise = ~0u; bytes.size() < 600;) {
     bytes.push_back(static_cast<char>(random.Below(256)));
     bitwise ^= static_cast<uint8_t>(bytes.back());
     for (int bit = 0; bit < 8; ++bit) bitwise = bitwise >> 1 ^ (bitwise & 1) * 0x82f63b78;
