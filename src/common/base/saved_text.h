@@ -22,13 +22,10 @@ inline std::string_view WithoutLineEnd(std::string_view text) {
   return text.substr(0, text.find_last_not_of("\r\n") + 1);
 }
 
-// Why the contents of a file cannot be read as lines of UTF-8; nothing if they can.
+// Why the contents of a file cannot be read as lines; nothing if they can.
 inline std::optional<std::string> WhyNoText(std::string_view text) {
-  if (text.starts_with("\xFF\xFE") || text.starts_with("\xFE\xFF")) {
-    return "it is in UTF-16: save it as UTF-8";
-  }
   if (text.find('\0') == std::string_view::npos) return std::nullopt;
-  return "it has zero bytes, so it is in UTF-16, or no text at all: save it as UTF-8";
+  return "it has zero bytes, as UTF-16 does: save it as UTF-8";
 }
 
 // The password itself, and then what remains of it for programs that strip its line end, its byte

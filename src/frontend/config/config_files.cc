@@ -51,11 +51,12 @@ std::string TomlValue(const OptionRow& row, const std::string& text) {
       return text;
     case OptionType::kBool:
       return text == "yes" ? "true" : "false";
+    case OptionType::kText:
+      return TomlString(text);
     case OptionType::kBytes:
     case OptionType::kShare:
     case OptionType::kEnum:
     case OptionType::kLevel:
-    case OptionType::kText:
     case OptionType::kPercentiles:
     case OptionType::kEvents:
     case OptionType::kBufferLimits:

@@ -1,12 +1,14 @@
 #include "config/toml_file.h"
 
+#include <re2/re2.h>
 #include <toml++/toml.h>
 
 #include <algorithm>
-#include <optional>
+#include <sstream>
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "base/utf8.h"
 #include "config/options.h"
 #include "fmt/format.h"
 
@@ -17,91 +19,24 @@ namespace {
 constexpr size_t kEntryLinesMax = 2000;
 constexpr ptrdiff_t kEntryDotsMax = 10000;
 
-// What word processors and web pages put in the place of spaces and quotes.
-constexpr std::string_view kFalseSpaces[] = {
-    "\u00A0", "\u2000", "\u2001", "\u2002", "\u2003", "\u2004", "\u2005", "\u2006", "\u2007",
-    "\u2008", "\u2009", "\u200A", "\u200B", "\u202F", "\u205F", "\u2060", "\u3000", "\uFEFF"};
-constexpr std::string_view kFalseQuotes[] = {"\u2018", "\u2019", "\u201C", "\u201D", "\u201E"};
-
 constexpr std::string_view kNoSections = "sections are not used here: write `name = value`";
-constexpr std::string_view kNoEntry = "this is not a line `name = value`";
 
 bool HasText(std::string_view text, std::string_view needle) {
   return text.find(needle) != std::string_view::npos;
 }
 
-std::string_view From(std::string_view text, size_t at) {
-  return text.substr(std::min(at, text.size()));
-}
-
 std::string_view SkipBlanks(std::string_view text) {
-  return From(text, text.find_first_not_of(" \t"));
+  return text.substr(std::min(text.find_first_not_of(" \t"), text.size()));
 }
 
-bool SetsNothing(std::string_view text) {
-  return SkipBlanks(text).empty() || SkipBlanks(text).starts_with('#');
-}
-
-bool IsControl(unsigned char byte) { return absl::ascii_iscntrl(byte) && byte != '\t'; }
-
-// toml++ sees each byte beyond printable ASCII as the private-use character U+10FE00 + byte. So it
-// takes any encoding, and its columns count bytes. Version 3.3 also has undefined behaviour on some
-// letters, such as Latin-1's, where it looks for a space.
-std::string Masked(std::string_view line) {
-  std::string out;
-  for (const char c : line) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (byte < 0x80 && !IsControl(byte)) {
-      out += c;
-    } else {
-      out += {'\xF4', '\x8F', static_cast<char>(0xB8 | byte >> 6),
-              static_cast<char>(0x80 | (byte & 0x3F))};
-    }
-  }
-  return out;
-}
-
-std::string Unmasked(std::string_view text) {
-  std::string out;
-  while (!text.empty()) {
-    const bool is_mask =
-        text.size() >= 4 && text.starts_with("\xF4\x8F") && (text[2] & 0xFC) == 0xB8;
-    out += is_mask ? static_cast<char>((text[2] & 3) << 6 | (text[3] & 0x3F)) : text[0];
-    text.remove_prefix(is_mask ? 4 : 1);
-  }
-  return out;
-}
-
-// Empty unless `unquoted` has something that only looks like a space or an opening quote.
-std::string_view WhyMisleading(std::string_view unquoted) {
-  const auto has = [&](std::string_view needle) { return HasText(unquoted, needle); };
-  const auto begins = [&](std::string_view needle) { return unquoted.starts_with(needle); };
-  if (std::ranges::any_of(kFalseSpaces, has) || begins("\xA0")) {
-    return "there is a no-break space or another invisible character: use a plain space";
-  }
-  if (std::ranges::any_of(kFalseQuotes, begins)) return "there is a typographic quote: use \" or '";
-  return {};
-}
-
-// The fields of a line `name = word rest`, in which no quote or array begins the name or the word.
-struct UnquotedLine {
-  std::string_view name;
-  std::string_view word;
-  std::string_view rest;
-};
-
-std::optional<UnquotedLine> SplitUnquoted(std::string_view line) {
-  const auto is_of_name = [](unsigned char c) {
-    return absl::ascii_isalnum(c) || c == '-' || c == '_';
-  };
-  const std::string_view name(line.begin(), std::ranges::find_if_not(line, is_of_name));
-  line = SkipBlanks(line.substr(name.size()));
-  if (name.empty() || !line.starts_with('=')) return std::nullopt;
-  line = SkipBlanks(line.substr(1));
-  const std::string_view word = line.substr(0, line.find_first_of(" \t#"));
-  const size_t quote = word.find_first_of("\"'");
-  if (!word.empty() && quote == word.find_first_not_of('[')) return std::nullopt;
-  return UnquotedLine{name, word, SkipBlanks(line.substr(word.size()))};
+// name = word # comment. The word has no space or invisible character of any kind, and after any
+// "[" it does not begin with a quote of any kind.
+const RE2& BareLine() {
+  static const auto* const pattern =
+      new RE2(R"([ \t]*([\w-]+)[ \t]*=[ \t]*)"
+              R"((\[*(?:[({]|[^#\pZ\p{Cc}\p{Cf}"'\p{Pi}\p{Pf}\p{Ps}])[^#\pZ\p{Cc}\p{Cf}]*))"
+              R"([ \t]*(#[\t\P{Cc}]*)?)");
+  return *pattern;
 }
 
 bool TakesArray(const OptionRow& row) {
@@ -125,7 +60,7 @@ bool AppendRenames(const toml::node& node, std::string* line) {
   }
   const auto* string = node.as_string();
   if (string == nullptr) return false;
-  const std::string text = Unmasked(string->get());
+  const std::string& text = string->get();
   line->append(HasText(text, " ") ? text : RedisWord(text)).push_back(' ');
   return true;
 }
@@ -138,24 +73,12 @@ class EntryReader {
         first_(first) {}
 
   absl::StatusOr<TomlEntry> Read() const {
-    const std::string_view line = SkipBlanks(lines_[0].text);
-    if (SetsNothing(line)) return TomlEntry{first_, 1, "", "", ""};
-    if (line.starts_with('[')) return Error(kNoSections);
-    if (!HasText(line, "=")) {
-      return Error(WhyMisleading(line).empty() ? kNoEntry : WhyMisleading(line));
-    }
+    if (SkipBlanks(lines_[0].text).starts_with('[')) return Error(kNoSections);
     absl::StatusOr<TomlEntry> entry = ReadToml();
-    const std::optional<UnquotedLine> unquoted = SplitUnquoted(line);
-    if (entry.ok() || !unquoted.has_value()) return entry;
-
-    const auto& [name, word, rest] = *unquoted;
-    if (word.empty()) return Error(fmt::format("{} has no value", name));
-    if (!WhyMisleading(word).empty()) return Error(WhyMisleading(word));
-    if (SetsNothing(rest)) {
-      return TomlEntry{first_, 1, std::string(name), std::string(word), std::string(rest)};
-    }
-    if (word.starts_with('[') || word.starts_with('{')) return entry;
-    return Error("text with spaces needs quotes, and one line holds one option");
+    if (entry.ok()) return entry;
+    TomlEntry bare{first_, 1, "", "", "", true};
+    const std::string line(lines_[0].text);
+    return RE2::FullMatch(line, BareLine(), &bare.name, &bare.value, &bare.comment) ? bare : entry;
   }
 
  private:
@@ -163,48 +86,49 @@ class EntryReader {
     return absl::InvalidArgumentError(fmt::format("{}: {}", first_ + line, sentence));
   }
 
-  // The rest of the line.
+  // The rest of the line. toml++ counts characters from 1, and lines_[0] is its second line.
   std::string_view TextAt(const toml::source_position& at) const {
-    return at.line - 1 < lines_.size() ? From(lines_[at.line - 1].text, at.column - 1) : "";
+    std::string_view rest = lines_[at.line - 2].text;
+    for (size_t column = 1; column < at.column && !rest.empty(); ++column)
+      rest.remove_prefix(Utf8Character::FirstOf(rest).bytes.size());
+    return rest;
   }
 
-  // Takes more lines for as long as an array or a string is open.
+  // Takes more lines for as long as an array or a string is open, so that toml++ reads on into the
+  // empty line after them. The empty line before them keeps it from skipping a byte order mark.
   absl::StatusOr<TomlEntry> ReadToml() const {
-    std::string text;
+    std::string text = "\n";
     for (size_t count = 1; count <= lines_.size(); ++count) {
-      text.append(Masked(lines_[count - 1].text)).push_back('\n');
+      text.append(lines_[count - 1].text).push_back('\n');
       if (std::ranges::count(text, '.') > kEntryDotsMax) return Error("this entry is too long");
       try {
-        return EntryOf(toml::parse(text), count);
+        return EntryOf(toml::parse(text + '\n'), count);
       } catch (const toml::parse_error& error) {
-        if (!HasText(error.description(), "end-of-file")) return Error(SentenceOf(error), count);
+        if (error.source().begin.line <= count + 1)
+          return Error(SentenceOf(error, lines_[count - 1].text), count);
       }
     }
     return Error("the array or string that begins here is not closed");
   }
 
-  std::string_view SentenceOf(const toml::parse_error& error) const {
-    const std::string_view why = WhyMisleading(TextAt(error.source().begin));
-    if (!why.empty()) return why;
-    // All other control characters than the end of the line are masked.
-    if (HasText(error.description(), "string: ") && HasText(error.description(), "control char")) {
-      return "a string lacks its closing quote";
-    }
-    if (HasText(error.description(), "\xF4")) return "only strings may have other than ASCII text";
-    // The parser quotes what it has read.
-    const std::string_view line = SkipBlanks(lines_[0].text);
-    const OptionRow* row = FindOption(line.substr(0, line.find_first_of(" \t=")));
-    if (row != nullptr && IsPassword(*row))
-      return "the password is not a valid string: check its quotes and backslashes";
-    return error.description();
+  std::string SentenceOf(const toml::parse_error& error, std::string_view line) const {
+    std::string sentence = "expected `name = value` with one word, a quoted string or an array";
+    if (!std::ranges::all_of(line, absl::ascii_isascii))
+      sentence += "; look for typographic quotes and no-break spaces";
+    // toml++ quotes what it has read, and an unknown name may be a misspelt `requirepass`.
+    const std::string_view first = SkipBlanks(lines_[0].text);
+    const OptionRow* row = FindOption(first.substr(0, first.find_first_of(" \t=")));
+    if (row == nullptr || IsPassword(*row)) return sentence;
+    return fmt::format("{} ({})", sentence, error.description());
   }
 
   absl::StatusOr<TomlEntry> EntryOf(const toml::table& table, size_t line_count) const {
+    if (table.empty()) return TomlEntry{first_, 1, "", "", ""};
     const auto only = table.begin();
     const toml::node& node = only->second;
     if (node.is_table()) return Error(kNoSections);
-    if (only->first.empty()) return Error(kNoEntry);
-    TomlEntry entry{first_, line_count, Unmasked(only->first.str()), "",
+    if (only->first.empty()) return Error("the name is empty");
+    TomlEntry entry{first_, line_count, std::string(only->first.str()), "",
                     std::string(SkipBlanks(TextAt(node.source().end)))};
     if (entry.name == kRenameCommand && !AppendRenames(node, &entry.value))
       return Error("rename-command takes pairs of strings, as in [[\"FLUSHALL\", \"\"]]");
@@ -212,6 +136,7 @@ class EntryReader {
     if (row == nullptr) return entry;
     if (!node.is_array()) {
       entry.value = ValueOf(node, *row);
+      entry.is_bare = row->type == OptionType::kText && !node.is_string();
       return entry;
     }
     if (!TakesArray(*row)) return Error(fmt::format("{} takes one value, not an array", row->name));
@@ -225,7 +150,7 @@ class EntryReader {
 
   // REQUIRES: node.is_value()
   std::string ValueOf(const toml::node& node, const OptionRow& row) const {
-    if (node.is_string()) return Unmasked(node.as_string()->get());
+    if (node.is_string()) return node.as_string()->get();
     const toml::source_region& place = node.source();
     std::string written(TextAt(place.begin).substr(0, place.end.column - place.begin.column));
     // The password 0x10 is not 16.
@@ -244,6 +169,11 @@ class EntryReader {
 }  // namespace
 
 absl::StatusOr<std::vector<TomlEntry>> ParseToml(std::span<const ConfigLine> lines) {
+  for (size_t at = 0; at < lines.size(); ++at) {
+    if (!IsUtf8(lines[at].text))
+      return absl::InvalidArgumentError(
+          fmt::format("{}: this is not UTF-8 text: save the file as UTF-8", at + 1));
+  }
   std::vector<TomlEntry> entries;
   for (size_t at = 0; at < lines.size(); at += entries.back().line_count) {
     absl::StatusOr<TomlEntry> entry = EntryReader(lines, at).Read();
@@ -255,13 +185,10 @@ absl::StatusOr<std::vector<TomlEntry>> ParseToml(std::span<const ConfigLine> lin
 }
 
 std::string TomlString(std::string_view text) {
-  std::string out = "\"";
-  for (const char c : text) {
-    if (c == '"' || c == '\\') out += '\\';
-    const auto byte = static_cast<unsigned char>(c);
-    out += IsControl(byte) ? fmt::format("\\u{:04X}", byte) : std::string(1, c);
-  }
-  return out + "\"";
+  std::ostringstream out;
+  out << toml::toml_formatter(toml::value(std::string(text)),
+                              toml::format_flags::allow_unicode_strings);
+  return out.str();
 }
 
 }  // namespace kindred

@@ -332,8 +332,8 @@ std::optional<std::string> Server::ConfigRewrite() {
   Config as_written;
   if (status.ok()) status = as_written.LoadText(*old, identity_.config_file);
   if (status.ok()) {
-    status = host_.ReplaceFile(identity_.config_file,
-                               RewriteConfig(*old, identity_.config_file, config()));
+    const auto text = RewriteConfig(*old, identity_.config_file, config());
+    status = text.ok() ? host_.ReplaceFile(identity_.config_file, *text) : text.status();
   }
   if (!status.ok()) return RewriteFailed(std::string(status.message()));
   std::lock_guard config_lock(mutex_);

@@ -77,8 +77,9 @@ TEST(AclUsers, FilesOfOtherServersAndOfWindowsAreRead) {
             "on sanitize-payload resetchannels -@all +psync -@timeseries +ts.get");
   EXPECT_EQ(DescribeUser(*users->Find("b")),
             "off sanitize-payload resetchannels db=1,2 -@all (resetchannels resetdbs -@all)");
-  EXPECT_EQ(AclUsers::FromFile(AllCommands(), "\xFF\xFEu", "f").status().message(),
-            "f: it is in UTF-16: save it as UTF-8");
+  EXPECT_EQ(
+      AclUsers::FromFile(AllCommands(), std::string("\xFF\xFEu\0", 4), "f").status().message(),
+      "f: it has zero bytes, as UTF-16 does: save it as UTF-8");
 }
 
 // Redis's own form would be read as another selector.

@@ -37,7 +37,7 @@ TEST(ConfigLines, WithTheirEndsAreTheWholeText) {
 TEST(ConfigLines, OfUtf16AreRefused) {
   using std::literals::operator""s;
   EXPECT_EQ(WhyNoText("port 7001\n"), std::nullopt);
-  EXPECT_EQ(WhyNoText("\xFF\xFEp\0o\0"s), "it is in UTF-16: save it as UTF-8");
+  EXPECT_EQ(WhyNoText("\xFF\xFEp\0o\0"s), "it has zero bytes, as UTF-16 does: save it as UTF-8");
   EXPECT_TRUE(WhyNoText("p\0o\0r\0t\0"s).value_or("").starts_with("it has zero bytes"));
 }
 

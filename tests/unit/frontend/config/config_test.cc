@@ -163,12 +163,12 @@ TEST(Config, AFileWithAMistakeIsRefusedWithItsPlace) {
     return ErrorOf(config.LoadText(text, "k.toml"));
   };
   EXPECT_EQ(error("\nprot = 1\n"), "k.toml:2: unknown option 'prot' (did you mean 'port'?)");
-  EXPECT_EQ(error("port 7001"), "k.toml:1: this is not a line `name = value`");
-  EXPECT_EQ(error("port ="), "k.toml:1: port has no value");
   EXPECT_EQ(error("[server]"), "k.toml:1: sections are not used here: write `name = value`");
-  EXPECT_EQ(error("dir = \"x"), "k.toml:1: a string lacks its closing quote");
-  EXPECT_EQ(error("dir = a b"),
-            "k.toml:1: text with spaces needs quotes, and one line holds one option");
+  for (const char* text : {"port 7001", "port =", "dir = \"x", "dir = a b"}) {
+    EXPECT_TRUE(error(text).starts_with(
+        "k.toml:1: expected `name = value` with one word, a quoted string or an array ("))
+        << text;
+  }
 }
 
 TEST(Config, AnEmptyFileSetsNothing) { EXPECT_EQ(ErrorOf(Config().LoadFile("/dev/null")), ""); }
@@ -261,8 +261,8 @@ TEST(Config, AFileMayHaveTheLineEndsOfAnySystem) {
     EXPECT_EQ(config.GetNumber("port"), 7001) << text;
     EXPECT_EQ(config.GetNumber("timeout"), 5) << text;
   }
-  EXPECT_EQ(ErrorOf(Config().LoadText("\xFF\xFEp", "k.toml")),
-            "k.toml: it is in UTF-16: save it as UTF-8");
+  EXPECT_EQ(ErrorOf(Config().LoadText(std::string("\xFF\xFEp\0", 4), "k.toml")),
+            "k.toml: it has zero bytes, as UTF-16 does: save it as UTF-8");
 }
 
 TEST(Config, AUnixSocketMayBeTheOnlyWayIn) {

@@ -65,8 +65,6 @@ TEST(ServerFlags, NoRefusalShowsAPassword) {
     EXPECT_NE(Refusal(words), "") << words[0];
     EXPECT_EQ(Refusal(words).find("sesame"), std::string::npos) << Refusal(words);
   }
-  EXPECT_EQ(Config().LoadText("requirepass = \"a\\sesame\"", "k.toml").message(),
-            "k.toml:1: the password is not a valid string: check its quotes and backslashes");
 }
 
 TEST(ServerFlags, CommandsAreRenamedAlikeInFlagsAndToml) {

@@ -3,8 +3,10 @@
 #include <gtest/gtest.h>
 
 #include "base/random.h"
+#include "base/utf8.h"
 #include "config/config.h"
 #include "config/config_rewrite.h"
+#include "fmt/format.h"
 
 namespace kindred {
 namespace {
@@ -15,6 +17,9 @@ std::string ValueIn(std::string_view text, std::string_view option = "requirepas
   const absl::Status status = config.LoadText(text, "k.toml");
   return status.ok() ? config.GetText(option) : std::string(status.message());
 }
+
+constexpr std::string_view kExpected =
+    "expected `name = value` with one word, a quoted string or an array";
 
 TEST(TomlFile, IntegersMayHaveAnyOfTheirForms) {
   for (const std::string number : {"5_000", "+5000", "0x1388", "0o11610", "0b1001110001000"}) {
@@ -48,19 +53,23 @@ TEST(TomlFile, ListsMayBeArrays) {
 }
 
 TEST(TomlFile, AWordWithoutQuotesIsTextAsItIsWritten) {
-  for (const std::string word : {"0x10", "1_000", "+1", "007", "1.50", "1e3", "true", "inf", "[1]",
-                                 "{}", "2024-01-01", "a=b", "it's", "[::1]:7", "caf\xE9", "[}"}) {
+  for (const std::string word :
+       {"0x10", "1_000", "+1", "007", "1.50", "1e3", "true", "inf", "[1]", "{}", "2024-01-01",
+        "a=b", "it's", "[::1]:7", "caf\u00e9", "\u00a71", "(x", "[}"}) {
     EXPECT_EQ(ValueIn("requirepass = " + word), word);
-    EXPECT_EQ(ValueIn(" requirepass=" + word + " # caf\xE9\nport = 1"), word);
+    EXPECT_EQ(ValueIn(" requirepass=" + word + " # caf\u00e9\nport = 1"), word);
   }
 }
 
 TEST(TomlFile, WhatOnlyLooksLikeASpaceOrAQuoteIsRefused) {
   for (const char* text : {"dir\u00a0= 'x'", "dir =\u00a0'x'", "dir = x\u00a0", "dir = 'x'\u00a0",
-                           "\u00a0dir = 'x'", "dir =\u202fx", "dir =\xA0x", "dir = \u200bx"}) {
-    EXPECT_TRUE(ValueIn(text).starts_with("k.toml:1: there is a no-break space")) << ValueIn(text);
+                           "\u00a0dir = 'x'", "dir =\u202fx", "dir = \u200bx",
+                           "\uFEFF\uFEFFdir = 'x'", "dir = \u201cx\u201d", "dir = \u2018x\u2019",
+                           "dir = \u201ex\u201c", "dir = \"x\u201d", "bind = [\u201cx\u201d]"}) {
+    EXPECT_TRUE(ValueIn(text).starts_with(
+        fmt::format("k.toml:1: {}; look for typographic quotes and no-break spaces", kExpected)))
+        << ValueIn(text);
   }
-  EXPECT_EQ(ValueIn("dir = \u201cx\u201d"), "k.toml:1: there is a typographic quote: use \" or '");
   EXPECT_EQ(ValueIn("requirepass = '\u00a0' #\u00a0"), "\u00a0");
 }
 
@@ -68,12 +77,23 @@ TEST(TomlFile, AMistakeIsReportedWithItsLine) {
   EXPECT_EQ(ValueIn("bind = [\n'a']\ndir = ['x']"), "k.toml:3: dir takes one value, not an array");
   EXPECT_EQ(ValueIn("\nbind = [\n'a',"),
             "k.toml:2: the array or string that begins here is not closed");
-  EXPECT_EQ(ValueIn("bind = [\n'a,\n]"), "k.toml:2: a string lacks its closing quote");
+  EXPECT_EQ(ValueIn("dir = \"\"\"a\nport = 1"),
+            "k.toml:1: the array or string that begins here is not closed");
+  EXPECT_TRUE(ValueIn("bind = [\n'a,\n]").starts_with(fmt::format("k.toml:2: {} (", kExpected)));
+  EXPECT_EQ(ValueIn("port = 1\n# caf\xE9"),
+            "k.toml:2: this is not UTF-8 text: save the file as UTF-8");
   EXPECT_EQ(ValueIn("bind = [['a']]"), "k.toml:1: an array may hold only strings and numbers");
   EXPECT_EQ(ValueIn("tls.port = 1"), "k.toml:1: sections are not used here: write `name = value`");
   std::string deep;
   for (int i = 0; i < 100'000; ++i) deep += "a.";
   EXPECT_EQ(ValueIn(deep + "a = 1"), "k.toml:1: this entry is too long");
+}
+
+TEST(TomlFile, NoErrorQuotesAPassword) {
+  for (const std::string name : {"requirepass", "MasterAuth", "'requirepass'", "requirpass"}) {
+    for (const char* rest : {R"( = "a\sesame")", " = 'sesame", " = true sesame", " sesame"})
+      EXPECT_EQ(ValueIn(name + rest), fmt::format("k.toml:1: {}", kExpected));
+  }
 }
 
 TEST(TomlFile, ARewriteKeepsOrReplacesAllLinesOfAnEntry) {
@@ -82,22 +102,32 @@ TEST(TomlFile, ARewriteKeepsOrReplacesAllLinesOfAnEntry) {
   Config config;
   ASSERT_TRUE(config.LoadText(text, "k.toml").ok());
   ASSERT_TRUE(config.Set("tls-protocols", "TLSv1.3").ok());
-  EXPECT_EQ(RewriteConfig(text, "k.toml", config), kept + "tls-protocols = \"TLSv1.3\"  # why\n");
+  EXPECT_EQ(RewriteConfig(text, "k.toml", config).value(),
+            kept + "tls-protocols = \"TLSv1.3\"  # why\n");
 }
 
-TEST(TomlFile, AnyBytesOfAStringAreReadBack) {
-  std::string bytes;
-  for (int byte = 1; byte < 256; ++byte) {
-    if (byte != '\r' && byte != '\n') bytes += static_cast<char>(byte);
+TEST(TomlFile, AnyCharactersOfAStringAreReadBack) {
+  std::string text;
+  for (int32_t code = 1; code < 0x10100; ++code) {
+    if (code != '\r' && code != '\n' && (code < 0xd800 || code > 0xdfff)) text += EncodeUtf8(code);
   }
-  EXPECT_EQ(ValueIn("requirepass = " + TomlString(bytes)), bytes);
+  EXPECT_TRUE(ValueIn("requirepass = " + TomlString(text)) == text);
+}
+
+// In these ranges toml++ 3.3 reaches an unreachable branch when it looks for a space.
+TEST(TomlFile, NoLetterIsTakenForASpace) {
+  for (const std::string letter : {"\u00e9", "\u0436", "\u2c80", "\u3042", "\ufb01", "\ufe8d"}) {
+    EXPECT_EQ(ValueIn("requirepass = " + letter), letter);
+    EXPECT_EQ(ValueIn("requirepass = 1" + letter), "1" + letter);
+    EXPECT_EQ(ValueIn("requirepass = \"\"\"\\\n" + letter + "\"\"\""), letter);
+  }
 }
 
 TEST(TomlFile, RandomTextIsRefusedWithItsPlaceOrSurvivesARewrite) {
   constexpr std::string_view kPieces[] = {
-      "\nzone = ", "\n", " ",   "=",    "[",      "]",    "{",      "}",         ",",
-      "#",         "'",  "'''", "\"",   "\"\"\"", "\\",   "0x",     "1",         "_",
-      ".",         "-",  "\1",  "\xE9", "a",      "true", "\u00a0", "2024-01-01"};
+      "\nzone = ", "\n", " ",   "=",      "[",      "]",    "{",      "}",         ",",
+      "#",         "'",  "'''", "\"",     "\"\"\"", "\\",   "0x",     "1",         "_",
+      ".",         "-",  "\1",  "\u00e9", "a",      "true", "\u00a0", "2024-01-01"};
   Random random(1);
   size_t loaded = 0;
   for (int round = 0; round < 2000; ++round) {
@@ -111,7 +141,7 @@ TEST(TomlFile, RandomTextIsRefusedWithItsPlaceOrSurvivesARewrite) {
     }
     ++loaded;
     ASSERT_TRUE(config.Set("bind", "::1").ok());
-    const std::string rewritten = RewriteConfig(text, "k.toml", config);
+    const std::string rewritten = RewriteConfig(text, "k.toml", config).value();
     EXPECT_EQ(ValueIn(rewritten, "bind"), "::1") << text;
     EXPECT_EQ(ValueIn(rewritten, "zone"), config.GetText("zone")) << text;
   }
