@@ -17,6 +17,7 @@
 #include "rdb/object_writer.h"
 #include "rdb/payload.h"
 #include "replica/stored_entries.h"
+#include "tools/progress.h"
 #include "tree/tree_stop.h"
 
 namespace kindred {
@@ -264,8 +265,7 @@ std::vector<std::string> ExportSummary::Gaps() const {
 std::string ExportSummary::Omitted() const {
   std::vector<std::string> phrases;
   const auto add = [&](std::string_view what, uint64_t count, const char* one, const char* many) {
-    if (count > 0)
-      phrases.push_back(fmt::format("the {} of {} {}", what, count, count == 1 ? one : many));
+    if (count > 0) phrases.push_back(fmt::format("the {} of {}", what, Counted(count, one, many)));
   };
   add("field expiry", with_field_expiry, "hash", "hashes");
   add("consumers' active times", with_active_times, "stream", "streams");

@@ -50,10 +50,6 @@ DigestsOfSlots DigestsIn(RecordFiles& files) {
   return digests;
 }
 
-std::string_view TextOfReply(const redisReply& reply) {
-  return reply.str == nullptr ? std::string_view() : std::string_view(reply.str, reply.len);
-}
-
 // Of a partial snapshot, from its numbers of vnodes.
 std::string LackOf(const redisReply& numbers) {
   const int64_t all = numbers.element[0]->integer, without_copy = numbers.element[2]->integer;
@@ -141,7 +137,7 @@ class Download {
       if (absl::Status status = Progress(); !status.ok()) return status;
       auto reply = client_.Ask(words);
       if (!reply.ok() || (*reply)->type == REDIS_REPLY_ARRAY) return reply;
-      const std::string_view error = TextOfReply(**reply);
+      const std::string_view error = StringIn(**reply);
       if (!error.starts_with(transient) || steady_clock::now() > deadline) {
         return absl::UnavailableError(fmt::format("{} answers: {}", client_.name(), error));
       }
@@ -154,7 +150,7 @@ class Download {
     if (!reply.ok()) return reply.status();
     std::string lines;
     for (size_t i = 0; i < (*reply)->elements; ++i)
-      lines.append(TextOfReply(*(*reply)->element[i])).append("\n");
+      lines.append(StringIn(*(*reply)->element[i])).append("\n");
     return lines;
   }
 
@@ -162,7 +158,7 @@ class Download {
   absl::StatusOr<std::string> AskForIndexes() {
     const auto reply = client_.Ask({"KINDRED", "SNAPSHOT", "INDEXES"});
     if (!reply.ok()) return reply.status();
-    std::string text(TextOfReply(**reply));
+    std::string text(StringIn(**reply));
     if ((*reply)->type == REDIS_REPLY_STRING) return text;
     if (text.starts_with("ERR")) return std::string();
     return absl::UnavailableError(fmt::format("{} answers: {}", client_.name(), text));
@@ -180,9 +176,9 @@ class Download {
     }
     summary_.time_ms = (*reply)->element[0]->integer;
     summary_.epoch_ms = (*reply)->element[1]->integer;
-    ByteReader digests((*reply)->elements > 3 ? TextOfReply(*(*reply)->element[3]) : "");
+    ByteReader digests((*reply)->elements > 3 ? StringIn(*(*reply)->element[3]) : "");
     for (uint64_t& digest : digests_) digest = lack_.empty() ? digests.U64() : 0;
-    ByteReader in(TextOfReply(*(*reply)->element[2]));
+    ByteReader in(StringIn(*(*reply)->element[2]));
     return DatabaseMap::Decode(in, &summary_.databases) ? absl::OkStatus() : Malformed();
   }
 
@@ -245,7 +241,7 @@ class Download {
   // Before BEGIN this fails either way, but for its syntax only up to 0.3.0.
   bool KnowsHeaders() {
     const auto reply = client_.Ask({"KINDRED", "SNAPSHOT", "HEADERS", "1"});
-    return reply.ok() && TextOfReply(**reply).ends_with("has no snapshot");
+    return reply.ok() && StringIn(**reply).ends_with("has no snapshot");
   }
 
   absl::Status Copy(const std::vector<std::string>& words) {
@@ -257,9 +253,8 @@ class Download {
     slot_ = (*reply)->element[0]->integer;
     step.percent =
         (*reply)->elements > 2 ? (*reply)->element[2]->integer : DownloadPace::kOfOldNodes;
-    const std::string_view page = TextOfReply(*(*reply)->element[1]);
-    const std::string_view outlines =
-        (*reply)->elements > 3 ? TextOfReply(*(*reply)->element[3]) : "";
+    const std::string_view page = StringIn(*(*reply)->element[1]);
+    const std::string_view outlines = (*reply)->elements > 3 ? StringIn(*(*reply)->element[3]) : "";
     absl::Status status = file_.owed().empty() ? AddPage(page, outlines, &step.records)
                                                : AddBodies(page, &step.records);
     if (!status.ok()) return status;

@@ -31,19 +31,9 @@ absl::StatusOr<RedisClient> ConnectWithQuorum(const HostAndPort& address,
   auto client = RedisClient::Connect(address, kLiveTargetTimeoutMs, options.target_tls,
                                      LoginOf(options.user));
   if (!client.ok()) return client;
-  const CommandWords setup[] = {
-      {"CONSISTENCY", "R", "QUORUM", "W", "QUORUM"}, {"SELECT", "1"}, {"SELECT", "0"}};
-  const auto replies = AskAll(*client, setup);
-  if (!replies.ok()) return replies.status();
-  for (const auto& reply : *replies) {
-    absl::Status error = ErrorFrom(client->name(), *reply);
-    if (absl::IsUnavailable(error)) return error;
-    if (error.ok()) continue;
-    return absl::FailedPreconditionError(
-        fmt::format("{}; the target must be the standalone port of a Kindred, with any password in "
-                    "REDISCLI_AUTH",
-                    std::string(error.message())));
-  }
+  const auto setup =
+      SetUpKindredConnection(*client, "target", {{"CONSISTENCY", "R", "QUORUM", "W", "QUORUM"}});
+  if (!setup.ok()) return setup.status();
   return client;
 }
 
@@ -279,9 +269,7 @@ int RunLiveImport(const LiveImportOptions& options) {
   Reporter reporter;
   const absl::Status status = ImportLive(options, reporter);
   reporter.Clear();
-  if (status.ok()) return 0;
-  fmt::print(stderr, "kindred: {}\n", std::string(status.message()));
-  return absl::IsCancelled(status) ? kInterrupted : 1;
+  return status.ok() ? 0 : ReportFailure(status);
 }
 
 }  // namespace kindred

@@ -14,31 +14,7 @@ constexpr std::chrono::milliseconds kRetryPause(200);
 constexpr std::chrono::milliseconds kCancelCheckEvery(20);
 constexpr size_t kErrorBytesShown = 300;
 
-const redisReply& NilReply() {
-  static const redisReply nil = [] {
-    redisReply reply{};
-    reply.type = REDIS_REPLY_NIL;
-    return reply;
-  }();
-  return nil;
-}
-
 }  // namespace
-
-std::string_view StringIn(const redisReply& reply) { return {reply.str, reply.len}; }
-
-std::span<redisReply* const> ElementsIn(const redisReply& reply) {
-  return {reply.element, reply.elements};
-}
-
-const redisReply& ElementAt(const redisReply& reply, size_t index) {
-  return index < reply.elements ? *reply.element[index] : NilReply();
-}
-
-const redisReply& FieldIn(const redisReply& reply, std::string_view name) {
-  const redisReply* value = ValueOf(reply, name);
-  return value == nullptr ? NilReply() : *value;
-}
 
 absl::Status ErrorFrom(std::string_view server, std::string_view error) {
   constexpr std::string_view kAborted = "EXECABORT Transaction discarded because of: ";
@@ -64,6 +40,25 @@ absl::StatusOr<ReplyList> AskAll(RedisClient& client, std::span<const CommandWor
     replies.push_back(*std::move(reply));
   }
   return replies;
+}
+
+absl::StatusOr<RedisClient::Reply> SetUpKindredConnection(RedisClient& client,
+                                                          std::string_view role,
+                                                          std::vector<CommandWords> commands) {
+  // The cluster port has only one database.
+  commands.insert(commands.begin(), {CommandWords{"SELECT", "1"}, CommandWords{"SELECT", "0"}});
+  auto replies = AskAll(client, commands);
+  if (!replies.ok()) return replies.status();
+  for (const auto& reply : *replies) {
+    absl::Status error = ErrorFrom(client.name(), *reply);
+    if (error.ok()) continue;
+    if (absl::IsUnavailable(error) || StringIn(*reply).starts_with("NOPERM")) return error;
+    return absl::FailedPreconditionError(
+        fmt::format("{}; the {} must be the standalone port of a Kindred, with any password in "
+                    "REDISCLI_AUTH",
+                    std::string(error.message()), role));
+  }
+  return std::move(replies->back());
 }
 
 bool SleepUnlessCancelled(std::chrono::milliseconds time, const IsCancelled& is_cancelled) {

@@ -26,18 +26,18 @@ using ReplyList = std::vector<RedisClient::Reply>;
 using Connector = std::function<absl::StatusOr<RedisClient>()>;
 using IsCancelled = std::function<bool()>;
 
-// These take replies of any shape. What is not there is empty, or nil.
-std::string_view StringIn(const redisReply& reply);
-std::span<redisReply* const> ElementsIn(const redisReply& reply);
-const redisReply& ElementAt(const redisReply& reply, size_t index);
-const redisReply& FieldIn(const redisReply& reply, std::string_view name);
-
 // Unavailable or FailedPrecondition. The second form is OK for a reply that is no error.
 absl::Status ErrorFrom(std::string_view server, std::string_view error);
 absl::Status ErrorFrom(std::string_view server, const redisReply& reply);
 
 // One round trip. Error replies are in the list.
 absl::StatusOr<ReplyList> AskAll(RedisClient& client, std::span<const CommandWords> commands);
+
+// Checks that `client` leads to the standalone port of a Kindred, and runs `commands` there.
+// Returns the last reply. `role` is "source" or "target".
+absl::StatusOr<RedisClient::Reply> SetUpKindredConnection(RedisClient& client,
+                                                          std::string_view role,
+                                                          std::vector<CommandWords> commands);
 
 // False if it was cancelled.
 bool SleepUnlessCancelled(std::chrono::milliseconds time, const IsCancelled& is_cancelled);

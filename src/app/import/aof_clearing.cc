@@ -103,7 +103,7 @@ absl::Status CheckNoOtherKeyExpires(const AofSurvey& survey, RetryingClient& tar
                                     const LoadOptions& options) {
   const auto info = target.Ask({"INFO", "keyspace"});
   if (!info.ok()) return info.status();
-  const std::string_view text((*info)->str, (*info)->len);
+  const std::string_view text = StringIn(**info);
   for (uint64_t database = 0; database < kDatabases; ++database) {
     const size_t line = text.find(fmt::format("\ndb{}:", database));
     if (line == std::string_view::npos ||

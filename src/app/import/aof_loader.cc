@@ -116,7 +116,7 @@ class AofLoad {
     if (!survey_.has_commands) return false;
     const auto reply = target_.Ask({"INFO", "memory"});
     if (!reply.ok()) return reply.status();
-    const std::string_view info((*reply)->str, (*reply)->len);
+    const std::string_view info = StringIn(**reply);
     return NumberOf(info, "maxmemory") != 0 &&
            FieldOf(info, "maxmemory_policy").starts_with("allkeys-");
   }

@@ -8,13 +8,10 @@
 #include "import/aof_loader.h"
 #include "import/metered_source.h"
 #include "import/rdb_loader.h"
+#include "tools/progress.h"
 
 namespace kindred {
 namespace {
-
-std::string CountedText(uint64_t count, std::string_view one, std::string_view many) {
-  return fmt::format("{} {}", count, count == 1 ? one : many);
-}
 
 absl::StatusOr<LoadSummary> WithWhatWasLoaded(const absl::Status& status, LoadSummary summary) {
   if (status.ok()) return summary;
@@ -63,7 +60,7 @@ absl::Status ExpectEnd(InputFile& file, const LoadOptions& options) {
   const uint64_t bytes = file.offset() - end;
   if (!status.ok() || bytes == 0 || (bytes == kEndMarkBytes && is_hex)) return status;
   return absl::DataLossError(fmt::format("{} the end of the RDB at offset {}",
-                                         CountedText(bytes, "byte follows", "bytes follow"), end));
+                                         Counted(bytes, "byte follows", "bytes follow"), end));
 }
 
 // An AOF is read several times.
@@ -121,12 +118,12 @@ absl::StatusOr<LoadSummary> LoadPath(const std::string& path, RetryingClient& ta
 std::string LoadedText(const LoadSummary& summary) {
   std::vector<std::string> parts;
   if (summary.keys > 0 || summary.commands == 0)
-    parts.push_back(CountedText(summary.keys, "key", "keys"));
+    parts.push_back(Counted(summary.keys, "key", "keys"));
   if (summary.libraries > 0)
-    parts.push_back(CountedText(summary.libraries, "function library", "function libraries"));
+    parts.push_back(Counted(summary.libraries, "function library", "function libraries"));
   if (summary.indexes > 0)
-    parts.push_back(CountedText(summary.indexes, "search index", "search indexes"));
-  if (summary.commands > 0) parts.push_back(CountedText(summary.commands, "command", "commands"));
+    parts.push_back(Counted(summary.indexes, "search index", "search indexes"));
+  if (summary.commands > 0) parts.push_back(Counted(summary.commands, "command", "commands"));
   if (parts.size() == 1) return parts.front();
   return fmt::format("{} and {}", absl::StrJoin(parts.begin(), parts.end() - 1, ", "),
                      parts.back());

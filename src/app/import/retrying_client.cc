@@ -37,7 +37,7 @@ std::string_view ErrorIn(const redisReply& reply, RetryingClient::Harmless harml
     if (!error.empty()) return error;
   }
   if (reply.type != REDIS_REPLY_ERROR) return {};
-  const std::string_view error(reply.str, reply.len);
+  const std::string_view error = StringIn(reply);
   const bool is_harmless = harmless.has_value() && error.starts_with(*harmless);
   return is_harmless && !IsTransientError(error, retry_policy) ? std::string_view() : error;
 }
@@ -111,15 +111,12 @@ absl::Status RetryingClient::LoadInBulk() {
       {{"INFO", "kindred"}, {"CONFIG", "GET", "proto-max-bulk-len", "client-query-buffer-limit"}},
       "");
   if (!replies.ok()) return replies.status();
-  const std::string_view info((*replies)[0]->str, (*replies)[0]->len);
-  nodes_ = NumberOf(info, "nodes");
-  if (const redisReply* limit = ValueOf(*(*replies)[1], "proto-max-bulk-len")) {
-    if (const auto bytes = ParseInt64({limit->str, limit->len}))
-      argument_bytes_max_ = static_cast<size_t>(*bytes);
-  }
-  if (const redisReply* limit = ValueOf(*(*replies)[1], "client-query-buffer-limit"))
-    command_bytes_max_ =
-        static_cast<size_t>(ParseInt64({limit->str, limit->len}).value_or(INT64_MAX));
+  nodes_ = NumberOf(StringIn(*(*replies)[0]), "nodes");
+  const auto limit = [&](std::string_view name) {
+    return ParseInt64(StringIn(FieldIn(*(*replies)[1], name)));
+  };
+  argument_bytes_max_ = limit("proto-max-bulk-len");
+  command_bytes_max_ = static_cast<size_t>(limit("client-query-buffer-limit").value_or(INT64_MAX));
   return absl::OkStatus();
 }
 

@@ -19,8 +19,6 @@ constexpr int kMigrateConnectMsMax = 5000;  // so long Stop may have to wait
 // The message of each status here is the client's error.
 absl::Status MigrateError(std::string_view error) { return absl::AbortedError(std::string(error)); }
 
-std::string_view ReplyText(const redisReply& reply) { return {reply.str, reply.len}; }
-
 class KeyTransfer {
  public:
   using Keys = std::span<const std::string>;
@@ -78,7 +76,7 @@ class KeyTransfer {
       Write write = {&key, {}};
       if ((*payload)->type == REDIS_REPLY_STRING && ttl_ms != -2) {
         const std::string ms = std::to_string(ttl_ms == -1 ? 0 : std::max<int64_t>(ttl_ms, 1));
-        std::vector<std::string_view> words = {"RESTORE", key, ms, ReplyText(**payload)};
+        std::vector<std::string_view> words = {"RESTORE", key, ms, StringIn(**payload)};
         if (migration_.replaces || copied_.contains(&key)) words.emplace_back("REPLACE");
         RedisClient::Format(words, &write.command);
       } else if (copied_.contains(&key)) {
@@ -135,13 +133,13 @@ class KeyTransfer {
       return absl::UnavailableError("IOERR error or timeout reading to target instance");
     if ((*reply)->type != REDIS_REPLY_ERROR) return absl::OkStatus();
     return MigrateError("ERR Target instance replied with error: " +
-                        std::string(ReplyText(**reply)));
+                        std::string(StringIn(**reply)));
   }
 
   absl::StatusOr<RedisClient::Reply> AskSource(const std::vector<std::string>& command) {
     auto reply = source_.Ask(command);
     if (!reply.ok()) return MigrateError("ERR the node is stopping");
-    if ((*reply)->type == REDIS_REPLY_ERROR) return MigrateError(ReplyText(**reply));
+    if ((*reply)->type == REDIS_REPLY_ERROR) return MigrateError(StringIn(**reply));
     return reply;
   }
 

@@ -222,9 +222,7 @@ int RunLiveExport(const LiveExportOptions& options) {
   LagDisplay display;
   const absl::Status status = ExportLive(options, display);
   display.Hide();
-  if (status.ok()) return 0;
-  fmt::print(stderr, "kindred: {}\n", std::string(status.message()));
-  return absl::IsCancelled(status) ? kInterrupted : 1;
+  return status.ok() ? 0 : ReportFailure(status);
 }
 
 }  // namespace kindred

@@ -3,34 +3,12 @@
 #include <algorithm>
 
 #include "base/number.h"
-#include "fmt/format.h"
 
 namespace kindred {
 namespace {
 
 constexpr int kNodeConnectTimeoutMs = 5000;
 constexpr int kNodeReplyTimeoutMs = 15000;
-
-// Returns the reply to KINDRED PLACEMENT.
-absl::StatusOr<RedisClient::Reply> SetUpSourceConnection(RedisClient& client) {
-  const CommandWords setup[] = {{"CLIENT", "NO-TOUCH", "ON"},
-                                {"CONSISTENCY", "R", "QUORUM"},
-                                {"SELECT", "1"},
-                                {"SELECT", "0"},
-                                {"KINDRED", "PLACEMENT"}};
-  auto replies = AskAll(client, setup);
-  if (!replies.ok()) return replies.status();
-  for (const auto& reply : *replies) {
-    absl::Status error = ErrorFrom(client.name(), *reply);
-    if (error.ok()) continue;
-    if (absl::IsUnavailable(error) || StringIn(*reply).starts_with("NOPERM")) return error;
-    return absl::FailedPreconditionError(
-        fmt::format("{}; the source must be the standalone port of a Kindred, with any password in "
-                    "REDISCLI_AUTH",
-                    std::string(error.message())));
-  }
-  return std::move(replies->back());
-}
 
 }  // namespace
 
@@ -64,7 +42,9 @@ absl::StatusOr<RedisClient> SourceCluster::ConnectByClusterPort(const HostAndPor
 absl::StatusOr<RedisClient> SourceCluster::ConnectTo(const HostAndPort& address) {
   auto client = options_.Open(address, kNodeConnectTimeoutMs);
   if (!client.ok()) return client;
-  const auto placement = SetUpSourceConnection(*client);
+  const auto placement = SetUpKindredConnection(
+      *client, "source",
+      {{"CLIENT", "NO-TOUCH", "ON"}, {"CONSISTENCY", "R", "QUORUM"}, {"KINDRED", "PLACEMENT"}});
   if (!placement.ok()) return placement.status();
   ClusterPorts nodes;
   for (const redisReply* shard : ElementsIn(**placement)) {

@@ -21,35 +21,29 @@ constexpr int kAmnestyLooksMax = 50;
 constexpr std::chrono::milliseconds kAmnestyLookEvery(200);
 
 std::string TextIn(const redisReply& fields, std::string_view name) {
-  const redisReply* value = ValueOf(fields, name);
-  return value == nullptr || value->str == nullptr ? "" : std::string(value->str, value->len);
-}
-
-int64_t IntegerIn(const redisReply& fields, std::string_view name) {
-  const redisReply* value = ValueOf(fields, name);
-  return value == nullptr ? 0 : value->integer;
+  return std::string(StringIn(FieldIn(fields, name)));
 }
 
 absl::StatusOr<RecoveryFacts> AskForFacts(RedisClient& client) {
   const auto reply = AskForChange(client, {"KINDRED", "RECOVER"});
   if (!reply.ok()) return reply.status();
   const redisReply& fields = **reply;
-  const redisReply* lost = ValueOf(fields, "lost");
-  if (lost == nullptr) return absl::InvalidArgumentError(client.name() + " has told no plan");
+  const redisReply& lost = FieldIn(fields, "lost");
+  if (lost.type == REDIS_REPLY_NIL)
+    return absl::InvalidArgumentError(client.name() + " has told no plan");
   RecoveryFacts facts{.lost = {},
-                      .nodes = IntegerIn(fields, "nodes"),
-                      .replicas = IntegerIn(fields, "replicas"),
-                      .vnodes = IntegerIn(fields, "vnodes"),
-                      .without_majority = IntegerIn(fields, "vnodes-without-majority"),
-                      .at_risk = IntegerIn(fields, "vnodes-at-risk"),
-                      .without_copy = IntegerIn(fields, "vnodes-without-copy"),
-                      .is_moving = IntegerIn(fields, "moving") != 0,
+                      .nodes = FieldIn(fields, "nodes").integer,
+                      .replicas = FieldIn(fields, "replicas").integer,
+                      .vnodes = FieldIn(fields, "vnodes").integer,
+                      .without_majority = FieldIn(fields, "vnodes-without-majority").integer,
+                      .at_risk = FieldIn(fields, "vnodes-at-risk").integer,
+                      .without_copy = FieldIn(fields, "vnodes-without-copy").integer,
+                      .is_moving = FieldIn(fields, "moving").integer != 0,
                       .slots_at_risk = TextIn(fields, "slots-at-risk"),
                       .slots_without_copy = TextIn(fields, "slots-without-copy")};
-  for (size_t i = 0; i < lost->elements; ++i) {
-    const redisReply& node = *lost->element[i];
+  for (const redisReply* node : ElementsIn(lost)) {
     facts.lost.push_back(
-        {TextIn(node, "id"), TextIn(node, "address"), TextIn(node, "state") == "outdated"});
+        {TextIn(*node, "id"), TextIn(*node, "address"), TextIn(*node, "state") == "outdated"});
   }
   return facts;
 }

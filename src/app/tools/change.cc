@@ -19,13 +19,8 @@ constexpr int kChangeTimeoutMs = 15'000;  // the nodes have to agree on it
 constexpr std::chrono::milliseconds kChangeAskEvery(200);
 constexpr int kTriesMax = 50;
 
-int FailChange(std::string_view why) {
-  fmt::print(stderr, "kindred: {}\n", why);
-  return 1;
-}
-
 std::string ErrorOf(const std::string& name, const redisReply& reply) {
-  const std::string_view error(reply.str, reply.len), code = "ERR ";
+  const std::string_view error = StringIn(reply), code = "ERR ";
   if (error.starts_with("ERR unknown")) {
     return name + " is not a Kindred server, or is too old for this command";
   }
@@ -36,30 +31,20 @@ std::string ErrorOf(const std::string& name, const redisReply& reply) {
 template <typename Reply>
 bool IsToBeTriedAgain(const Reply& reply) {
   return reply.ok() && (*reply)->type == REDIS_REPLY_ERROR &&
-         std::string_view((*reply)->str, (*reply)->len).ends_with("try again");
-}
-
-int64_t NumberIn(const redisReply& fields, std::string_view name) {
-  for (size_t i = 0; i + 1 < fields.elements; i += 2) {
-    const redisReply& field = *fields.element[i];
-    if (std::string_view(field.str, field.len) == name) return fields.element[i + 1]->integer;
-  }
-  return 0;
+         StringIn(**reply).ends_with("try again");
 }
 
 // What KINDRED PLAN answers: a map for each node, whose id comes first.
 void TellPlan(const redisReply& nodes) {
   fmt::print("{:<10}{:>12}{:>12}{:>14}\n", "node", "vnodes now", "after", "moving in");
   int64_t moved = 0, all = 0;
-  for (size_t i = 0; i < nodes.elements; ++i) {
-    const redisReply& node = *nodes.element[i];
-    if (node.elements < 2) continue;
-    const redisReply& id = *node.element[1];
-    const int64_t gets = NumberIn(node, "replicas-moved-here");
-    fmt::print("{:<10}{:>12}{:>12}{:>14}\n", std::string_view(id.str, id.len).substr(0, 8),
-               NumberIn(node, "replicas-before"), NumberIn(node, "replicas-after"), gets);
+  for (const redisReply* node : ElementsIn(nodes)) {
+    const int64_t gets = FieldIn(*node, "replicas-moved-here").integer;
+    fmt::print("{:<10}{:>12}{:>12}{:>14}\n", StringIn(ElementAt(*node, 1)).substr(0, 8),
+               FieldIn(*node, "replicas-before").integer, FieldIn(*node, "replicas-after").integer,
+               gets);
     moved += gets;
-    all += NumberIn(node, "replicas-after");
+    all += FieldIn(*node, "replicas-after").integer;
   }
   fmt::print("\n{} of {} vnode replicas would move, {} % of the data. Nothing was changed.\n",
              moved, all, all == 0 ? 0 : (100 * moved + all / 2) / all);
@@ -76,11 +61,10 @@ std::optional<PlanSummary> AskForPlan(RedisClient& client, const std::vector<std
   const auto plan = client.Ask(command);
   if (!plan.ok() || (*plan)->type != REDIS_REPLY_ARRAY) return std::nullopt;
   PlanSummary summary;
-  for (size_t i = 0; i < (*plan)->elements; ++i) {
-    const redisReply& node = *(*plan)->element[i];
-    summary.before.push_back(NumberIn(node, "replicas-before"));
-    summary.after.push_back(NumberIn(node, "replicas-after"));
-    summary.left_out += NumberIn(node, "replicas-left-out");
+  for (const redisReply* node : ElementsIn(**plan)) {
+    summary.before.push_back(FieldIn(*node, "replicas-before").integer);
+    summary.after.push_back(FieldIn(*node, "replicas-after").integer);
+    summary.left_out += FieldIn(*node, "replicas-left-out").integer;
   }
   return summary;
 }
@@ -143,13 +127,13 @@ absl::StatusOr<RedisClient::Reply> AskForChange(RedisClient& client,
 int RunFinalize(const std::string& address, const ConnectionOptions& connection) {
   std::signal(SIGPIPE, SIG_IGN);  // a node that hangs up is an error, which is told
   const auto where = ParseHostAndPort(address);
-  if (!where.ok()) return FailChange(std::string(where.status().message()));
+  if (!where.ok()) return ReportFailure(where.status());
   auto client = connection.Open(*where, kChangeTimeoutMs);
-  if (!client.ok()) return FailChange(std::string(client.status().message()));
+  if (!client.ok()) return ReportFailure(client.status());
   if (const auto greeting = client->AskText({"PING"}); !greeting.ok())
-    return FailChange(std::string(greeting.status().message()));
+    return ReportFailure(greeting.status());
   const auto reply = AskForChange(*client, {"KINDRED", "FINALIZE"});
-  if (!reply.ok()) return FailChange(std::string(reply.status().message()));
+  if (!reply.ok()) return ReportFailure(reply.status());
   fmt::print("the upgrade is finalized; no node can go back to the previous release\n");
   return 0;
 }
@@ -158,13 +142,13 @@ int RunChange(const std::string& address, const std::vector<std::string>& words,
               const ConnectionOptions& connection) {
   HeedInterrupts();
   const auto where = ParseHostAndPort(address);
-  if (!where.ok()) return FailChange(std::string(where.status().message()));
+  if (!where.ok()) return ReportFailure(where.status());
   const std::string name = fmt::format("{}:{}", where->host, where->port);
   auto client = connection.Open(*where, kChangeTimeoutMs);
-  if (!client.ok()) return FailChange(std::string(client.status().message()));
+  if (!client.ok()) return ReportFailure(client.status());
   // If it wants a password this is refused with a hint.
   if (const auto greeting = client->AskText({"PING"}); !greeting.ok()) {
-    return FailChange(std::string(greeting.status().message()));
+    return ReportFailure(greeting.status());
   }
   if (words.front() == "give-up" && IsGivenUp(*client, words[1])) {
     fmt::print("node {} has been given up already\n", words[1]);
@@ -175,7 +159,7 @@ int RunChange(const std::string& address, const std::vector<std::string>& words,
   if (only_plans) command.emplace_back("PLAN");
   command.insert(command.end(), words.begin(), words.end());
   const auto reply = AskForChange(*client, command);
-  if (!reply.ok()) return FailChange(std::string(reply.status().message()));
+  if (!reply.ok()) return ReportFailure(reply.status());
   if (words.front() == "give-up") {
     TellGiveUp(words[1], only_plans);
     return 0;

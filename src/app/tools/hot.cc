@@ -8,6 +8,7 @@
 
 #include "fmt/format.h"
 #include "tools/hot_keys_text.h"
+#include "tools/interrupt.h"
 #include "tools/members.h"
 
 namespace kindred {
@@ -19,20 +20,14 @@ constexpr int kHotTimeoutMs = 5000;
 constexpr const char* kAll = "1000000";
 
 std::string TextOf(const redisReply& fields, std::string_view name) {
-  const redisReply* value = ValueOf(fields, name);
-  return value == nullptr || value->str == nullptr ? "" : std::string(value->str, value->len);
-}
-
-int64_t IntegerOf(const redisReply& fields, std::string_view name) {
-  const redisReply* value = ValueOf(fields, name);
-  return value == nullptr ? 0 : value->integer;
+  return std::string(StringIn(FieldIn(fields, name)));
 }
 
 ToldKey KeyOf(const redisReply& fields) {
   ToldKey key;
   key.key = TextOf(fields, "key");
-  key.db = IntegerOf(fields, "db");
-  key.slot = IntegerOf(fields, "slot");
+  key.db = FieldIn(fields, "db").integer;
+  key.slot = FieldIn(fields, "slot").integer;
   key.per_s = std::strtod(TextOf(fields, "per-second").c_str(), nullptr);
   key.written = std::strtod(TextOf(fields, "writes").c_str(), nullptr);
   key.primary = TextOf(fields, "primary");
@@ -47,16 +42,11 @@ absl::Status AskNode(const HostAndPort& face, const ConnectionOptions& connectio
   if (!reply.ok()) return reply.status();
   const redisReply& keys = **reply;
   if (keys.type == REDIS_REPLY_ERROR) {
-    return absl::UnavailableError(fmt::format("{}:{} answers: {}", face.host, face.port,
-                                              std::string_view(keys.str, keys.len)));
+    return absl::UnavailableError(
+        fmt::format("{}:{} answers: {}", face.host, face.port, StringIn(keys)));
   }
-  for (size_t i = 0; i < keys.elements; ++i) told->push_back(KeyOf(*keys.element[i]));
+  for (const redisReply* key : ElementsIn(keys)) told->push_back(KeyOf(*key));
   return absl::OkStatus();
-}
-
-int FailHot(const absl::Status& status) {
-  fmt::print(stderr, "kindred: {}\n", std::string(status.message()));
-  return 1;
 }
 
 }  // namespace
@@ -64,18 +54,18 @@ int FailHot(const absl::Status& status) {
 int RunHot(const std::string& address, size_t count, const ConnectionOptions& connection) {
   signal(SIGPIPE, SIG_IGN);  // a node that hangs up is an error, which is told
   const auto where = ParseHostAndPort(address);
-  if (!where.ok()) return FailHot(where.status());
+  if (!where.ok()) return ReportFailure(where.status());
   auto face = ConnectToClusterFace(*where, kHotTimeoutMs, connection);
-  if (!face.ok()) return FailHot(face.status());
+  if (!face.ok()) return ReportFailure(face.status());
   const auto members = AskForMembers(*face);
-  if (!members.ok()) return FailHot(members.status());
+  if (!members.ok()) return ReportFailure(members.status());
   std::vector<ToldKey> told;
   size_t answered = 0;
   int code = 0;
   for (const Member& member : *members) {
     if (!member.alive) continue;  // it has no clients, or none that get far
     const absl::Status status = AskNode(member.cluster_face, connection, &told);
-    status.ok() ? ++answered : code = FailHot(status);
+    status.ok() ? ++answered : code = ReportFailure(status);
   }
   if (answered > 0) fmt::print("{}", HotKeysText(told, count));
   return code;

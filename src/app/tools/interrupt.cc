@@ -4,6 +4,9 @@
 #include <unistd.h>
 
 #include <atomic>
+#include <string>
+
+#include "fmt/format.h"
 
 namespace kindred {
 namespace {
@@ -34,5 +37,10 @@ void HeedTermination() {
 int InterruptedExitCode() { return interrupted; }
 
 bool IsInterrupted() { return interrupted != 0; }
+
+int ReportFailure(const absl::Status& error) {
+  fmt::print(stderr, "kindred: {}\n", std::string(error.message()));
+  return absl::IsCancelled(error) ? kInterrupted : 1;
+}
 
 }  // namespace kindred

@@ -6,6 +6,8 @@
 //
 // The main thread; any thread may ask.
 
+#include "absl/status/status.h"
+
 namespace kindred {
 
 inline constexpr int kInterrupted = 130;  // the exit code, as shells have it
@@ -17,6 +19,10 @@ void HeedTermination();
 bool IsInterrupted();
 // 130 after Ctrl-C, and 143 after SIGTERM.
 int InterruptedExitCode();
+
+// Prints the error that ends a tool. Returns the exit code: kInterrupted if it is Cancelled,
+// else 1.
+int ReportFailure(const absl::Status& error);
 
 }  // namespace kindred
 

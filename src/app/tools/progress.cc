@@ -37,6 +37,10 @@ std::string SizeText(int64_t bytes) {
 
 }  // namespace
 
+std::string Counted(uint64_t count, std::string_view one, std::string_view many) {
+  return fmt::format("{} {}", count, count == 1 ? one : many);
+}
+
 std::string ProgressText(const Progress& progress) {
   std::string text = fmt::format("{} %", PercentOf(progress));
   if (!progress.note.empty()) text += ", " + progress.note;

@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 namespace kindred {
 
@@ -17,6 +18,9 @@ struct Progress {
   std::string note = {};
   int64_t bytes = 0;  // that were moved in that time; 0: they are not shown
 };
+
+// "1 key", "12 keys"
+std::string Counted(uint64_t count, std::string_view one, std::string_view many);
 
 // "25 %, 12 keys, 3.0 MiB at 307.2 KiB/s, about 30 s left". What is under way is never at 100 %.
 std::string ProgressText(const Progress& progress);

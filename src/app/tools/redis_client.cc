@@ -109,7 +109,7 @@ absl::Status RedisClient::LogIn(const std::optional<Credentials>& credentials) {
   };
   auto reply = ask(login.password);
   if (!reply.ok() || (*reply)->type != REDIS_REPLY_ERROR) return reply.status();
-  std::string error((*reply)->str, (*reply)->len);
+  std::string error(StringIn(**reply));
   // A password may have been saved with a line end or a byte order mark that the server's lacks.
   const std::vector<std::string_view> forms = PasswordForms(login.password);
   for (size_t i = 1; i < forms.size(); ++i) {
@@ -245,9 +245,8 @@ absl::StatusOr<RedisClient::Reply> RedisClient::Ask(const std::vector<std::strin
 absl::StatusOr<std::string> RedisClient::AskText(const std::vector<std::string>& args) {
   auto reply = Ask(args);
   if (!reply.ok()) return reply.status();
-  const redisReply& it = **reply;
-  std::string text(it.str == nullptr ? "" : it.str, it.str == nullptr ? 0 : it.len);
-  if (it.type != REDIS_REPLY_ERROR) return text;
+  std::string text(StringIn(**reply));
+  if ((*reply)->type != REDIS_REPLY_ERROR) return text;
   return absl::FailedPreconditionError(fmt::format("{} answers: {}{}", name_, text, HintFor(text)));
 }
 
@@ -268,12 +267,19 @@ int64_t NumberOf(std::string_view text, std::string_view name) {
   return ParseInt64(FieldOf(text, name)).value_or(0);
 }
 
-const redisReply* ValueOf(const redisReply& fields, std::string_view field) {
-  for (size_t i = 0; i + 1 < fields.elements; i += 2) {
-    const redisReply& name = *fields.element[i];
-    if (std::string_view(name.str, name.len) == field) return fields.element[i + 1];
-  }
-  return nullptr;
+const redisReply& ElementAt(const redisReply& reply, size_t index) {
+  static const redisReply nil = [] {
+    redisReply empty{};
+    empty.type = REDIS_REPLY_NIL;
+    return empty;
+  }();
+  return index < reply.elements ? *reply.element[index] : nil;
+}
+
+const redisReply& FieldIn(const redisReply& reply, std::string_view name) {
+  size_t i = 0;
+  while (i < reply.elements && StringIn(*reply.element[i]) != name) i += 2;
+  return ElementAt(reply, i + 1);
 }
 
 }  // namespace kindred

@@ -11,6 +11,7 @@
 #include <deque>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -125,8 +126,14 @@ struct ConnectionOptions {
 std::string FieldOf(std::string_view text, std::string_view name);
 int64_t NumberOf(std::string_view text, std::string_view name);  // 0 if there is none
 
-// What follows `field` in a flat list of names and values; nil if it is not there.
-const redisReply* ValueOf(const redisReply& fields, std::string_view field);
+// These take replies of any shape. What is not there is empty, or nil.
+inline std::string_view StringIn(const redisReply& reply) { return {reply.str, reply.len}; }
+inline std::span<redisReply* const> ElementsIn(const redisReply& reply) {
+  return {reply.element, reply.elements};
+}
+const redisReply& ElementAt(const redisReply& reply, size_t index);
+// What follows `name` in a flat list of names and values.
+const redisReply& FieldIn(const redisReply& reply, std::string_view name);
 
 }  // namespace kindred
 

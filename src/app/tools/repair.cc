@@ -43,12 +43,7 @@ Report ReportOf(const redisReply& fields) {
       {"wrong-digests", &report.wrong_digests},
       {"disk-fails", &report.disk_fails},
   };
-  for (size_t i = 0; i + 1 < fields.elements; i += 2) {
-    const redisReply& name = *fields.element[i];
-    for (const auto& [field, value] : places) {
-      if (std::string_view(name.str, name.len) == field) *value = fields.element[i + 1]->integer;
-    }
-  }
+  for (const auto& [field, value] : places) *value = FieldIn(fields, field).integer;
   return report;
 }
 
@@ -59,7 +54,7 @@ absl::StatusOr<Report> Ask(RedisClient& client, const std::string& name,
   if (!reply.ok()) return reply.status();
   const redisReply& it = **reply;
   if (it.type != REDIS_REPLY_ERROR) return ReportOf(it);
-  const std::string_view error(it.str, it.len);
+  const std::string_view error = StringIn(it);
   if (error.starts_with("ERR unknown command")) {
     return absl::UnavailableError(name +
                                   " is not a Kindred server, or is too old for this command");
@@ -67,10 +62,6 @@ absl::StatusOr<Report> Ask(RedisClient& client, const std::string& name,
   const std::string_view kCode = "ERR ";
   return absl::UnavailableError(fmt::format(
       "{} answers: {}", name, error.substr(error.starts_with(kCode) ? kCode.size() : 0)));
-}
-
-std::string Counted(int64_t count, std::string_view one, std::string_view many) {
-  return fmt::format("{} {}", count, count == 1 ? one : many);
 }
 
 // `to_scrub`: the most that was left of that.
@@ -115,11 +106,6 @@ int Tell(const std::string& name, const Report& report) {
   return all_healed && report.nodes_away == 0 ? 0 : 1;
 }
 
-int FailRepair(const absl::Status& status) {
-  fmt::print(stderr, "kindred: {}\n", std::string(status.message()));
-  return 1;
-}
-
 int WatchRepair(RedisClient& client, const std::string& name, Report report) {
   auto begun = std::chrono::steady_clock::now();
   int64_t to_scrub = 0;
@@ -127,7 +113,7 @@ int WatchRepair(RedisClient& client, const std::string& name, Report report) {
   while (report.running != 0) {
     if (report.deep != 0 && report.disk_fails != 0) {
       line.Clear();
-      return FailRepair(absl::DataLossError(
+      return ReportFailure(absl::DataLossError(
           name +
           " has a damaged file, or its disk fails; its log says which, and what happens next"));
     }
@@ -145,7 +131,7 @@ int WatchRepair(RedisClient& client, const std::string& name, Report report) {
     }
     if (!next.ok()) {
       line.Clear();
-      return FailRepair(absl::UnavailableError(
+      return ReportFailure(absl::UnavailableError(
           fmt::format("{}; the repair is incomplete, but repaired keys stay repaired",
                       std::string(next.status().message()))));
     }
@@ -160,22 +146,22 @@ int WatchRepair(RedisClient& client, const std::string& name, Report report) {
 int RunRepair(const std::string& address, bool is_deep, const ConnectionOptions& connection) {
   HeedInterrupts();
   const auto where = ParseHostAndPort(address);
-  if (!where.ok()) return FailRepair(where.status());
+  if (!where.ok()) return ReportFailure(where.status());
   const std::string name = fmt::format("{}:{}", where->host, where->port);
   auto client = connection.Open(*where, kRepairTimeoutMs);
-  if (!client.ok()) return FailRepair(client.status());
+  if (!client.ok()) return ReportFailure(client.status());
   // If it wants a password this is refused with a hint.
   if (const auto greeting = client->AskText({"PING"}); !greeting.ok()) {
-    return FailRepair(greeting.status());
+    return ReportFailure(greeting.status());
   }
   std::vector<std::string> command = {"KINDRED", "REPAIR"};
   if (is_deep) command.emplace_back("DEEP");
   const auto report = Ask(*client, name, command);
   if (report.ok() && is_deep && report->deep == 0) {
-    return FailRepair(absl::UnavailableError(
+    return ReportFailure(absl::UnavailableError(
         name + " is running a repair without --deep; run this again when that has ended"));
   }
-  return report.ok() ? WatchRepair(*client, name, *report) : FailRepair(report.status());
+  return report.ok() ? WatchRepair(*client, name, *report) : ReportFailure(report.status());
 }
 
 }  // namespace kindred

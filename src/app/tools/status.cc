@@ -85,27 +85,24 @@ bool IsUp(const NodeRow& node, const ClusterStatus& status) {
 void CountSlots(const redisReply& shards, ClusterStatus* status) {
   std::map<std::string, NodeRow*> by_id;
   for (NodeRow& node : status->nodes) by_id[node.id] = &node;
-  for (size_t i = 0; i < shards.elements; ++i) {
-    const redisReply* ranges = ValueOf(*shards.element[i], "slots");
-    const redisReply* replicas = ValueOf(*shards.element[i], "nodes");
-    if (ranges == nullptr || replicas == nullptr) continue;
+  for (const redisReply* shard : ElementsIn(shards)) {
+    const auto ranges = ElementsIn(FieldIn(*shard, "slots"));
+    const auto replicas = ElementsIn(FieldIn(*shard, "nodes"));
     int64_t slots = 0;
-    for (size_t j = 0; j + 1 < ranges->elements; j += 2) {
-      slots += ranges->element[j + 1]->integer - ranges->element[j]->integer + 1;
-    }
-    status->replicas = static_cast<int64_t>(replicas->elements);
+    for (size_t j = 0; j + 1 < ranges.size(); j += 2)
+      slots += ranges[j + 1]->integer - ranges[j]->integer + 1;
+    status->replicas = std::ssize(replicas);
     size_t alive = 0;
     std::vector<NodeRow*> holders;
-    for (size_t j = 0; j < replicas->elements; ++j) {
-      const redisReply* id = ValueOf(*replicas->element[j], "id");
-      const auto node = id == nullptr ? by_id.end() : by_id.find({id->str, id->len});
+    for (size_t j = 0; j < replicas.size(); ++j) {
+      const auto node = by_id.find(std::string(StringIn(FieldIn(*replicas[j], "id"))));
       if (node == by_id.end()) continue;
       alive += IsUp(*node->second, *status) && !node->second->is_filling ? 1 : 0;
       holders.push_back(node->second);
       node->second->replica_slots += slots;
       if (j == 0) node->second->first_slots += slots;
     }
-    const bool has_majority = alive * 2 > replicas->elements;
+    const bool has_majority = alive * 2 > replicas.size();
     if (has_majority) status->slots_without_majority -= slots;
     for (NodeRow* node : holders) node->keys_have_majority &= has_majority;
   }
@@ -263,7 +260,7 @@ absl::StatusOr<ClusterStatus> AskCluster(const HostAndPort& address,
   for (NodeRow& node : status.nodes) AskNode(connection, &node, &status);
   auto shards = face->Ask({"KINDRED", "PLACEMENT"});
   const auto error_of = [](const redisReply& reply) {
-    return reply.type == REDIS_REPLY_ERROR ? std::string(reply.str, reply.len) : std::string();
+    return reply.type == REDIS_REPLY_ERROR ? std::string(StringIn(reply)) : std::string();
   };
   // Releases without that command list the replicas in their shards.
   if (shards.ok() && error_of(**shards).starts_with("ERR"))
@@ -470,11 +467,9 @@ void PrintMisplaced(const HostAndPort& address, const ConnectionOptions& connect
   const auto plan = client->Ask({"KINDRED", "PLAN", "REBALANCE"});
   if (!plan.ok()) return;
   int64_t misplaced = 0;
-  for (size_t i = 0; i < (*plan)->elements; ++i) {
-    for (const char* field : {"replicas-moved-here", "replicas-left-out"}) {
-      if (const redisReply* count = ValueOf(*(*plan)->element[i], field))
-        misplaced += count->integer;
-    }
+  for (const redisReply* node : ElementsIn(**plan)) {
+    for (const char* field : {"replicas-moved-here", "replicas-left-out"})
+      misplaced += FieldIn(*node, field).integer;
   }
   if (misplaced == 0) return;
   fmt::print(
