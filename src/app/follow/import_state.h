@@ -18,6 +18,7 @@
 #include "follow/replication_link.h"
 #include "follow/source.h"
 #include "import/import_file.h"
+#include "import/key_scan.h"
 
 namespace kindred {
 

@@ -86,25 +86,4 @@ std::vector<CommandWords> ForEachKey(const CommandWords& command,
   return commands;
 }
 
-absl::StatusOr<std::vector<std::string>> ScanPage(RetryingClient& client, int64_t db,
-                                                  std::string* cursor) {
-  const auto page = client.Ask(db, {"SCAN", *cursor, "COUNT", "500"});
-  if (!page.ok()) return page.status();
-  *cursor = StringIn(ElementAt(**page, 0));
-  if (cursor->empty()) return absl::DataLossError("a reply to SCAN has no cursor");
-  std::vector<std::string> keys;
-  for (const redisReply* key : ElementsIn(ElementAt(**page, 1))) keys.emplace_back(StringIn(*key));
-  return keys;
-}
-
-absl::Status ScanDatabase(RetryingClient& client, int64_t db, const OnScannedKeys& on_keys) {
-  std::string cursor = "0";
-  do {
-    auto keys = ScanPage(client, db, &cursor);
-    if (!keys.ok()) return keys.status();
-    if (absl::Status status = on_keys(*keys); !status.ok()) return status;
-  } while (cursor != "0");
-  return absl::OkStatus();
-}
-
 }  // namespace kindred

@@ -52,14 +52,6 @@ inline constexpr auto kPatient = RetryingClient::RetryPolicy::kPatient;
 std::vector<CommandWords> ForEachKey(const CommandWords& command,
                                      std::span<const std::string> keys);
 
-// Advances `cursor`, which is "0" at the start and at the end.
-absl::StatusOr<std::vector<std::string>> ScanPage(RetryingClient& client, int64_t db,
-                                                  std::string* cursor);
-
-// All keys of a database, a page at a time. `on_keys` may use the client.
-using OnScannedKeys = std::function<absl::Status(std::vector<std::string>& keys)>;
-absl::Status ScanDatabase(RetryingClient& client, int64_t db, const OnScannedKeys& on_keys);
-
 }  // namespace kindred
 
 #endif  // KINDRED_FOLLOW_PIPELINE_H_

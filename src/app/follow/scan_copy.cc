@@ -7,6 +7,7 @@
 #include "fmt/format.h"
 #include "follow/import_state.h"
 #include "follow/source_identity.h"
+#include "import/key_scan.h"
 #include "import/libraries.h"
 #include "system/wall_clock.h"
 #include "tools/rate_limiter.h"

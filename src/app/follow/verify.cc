@@ -7,6 +7,7 @@
 #include "follow/differences.h"
 #include "follow/import_state.h"
 #include "follow/scan_copy.h"
+#include "import/key_scan.h"
 
 namespace kindred {
 namespace {

@@ -2,7 +2,7 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "fmt/format.h"
-#include "import/scan.h"
+#include "import/key_scan.h"
 #include "value/value.h"
 
 namespace kindred {
@@ -68,21 +68,21 @@ absl::Status FindOtherKey(const std::set<uint64_t>& databases, RetryingClient& t
                           const LoadOptions& options,
                           absl::FunctionRef<bool(std::string_view)> is_own) {
   for (const uint64_t database : databases) {
-    if (absl::Status status = target.Select(database); !status.ok()) return status;
-    absl::Status status = ScanTargetKeys(target, [&](const std::vector<std::string_view>& keys) {
-      const auto other = std::ranges::find_if_not(keys, is_own);
-      if (other == keys.end()) return CheckCancelled(options);
-      return absl::AlreadyExistsError(fmt::format(
-          "the AOF flushes or swaps database {}, where the cluster has other keys, such as {}; "
-          "empty that database, or have Redis rewrite the AOF with BGREWRITEAOF",
-          database, QuotedName(*other)));
-    });
+    absl::Status status = ScanDatabase(
+        target, static_cast<int64_t>(database), [&](const std::vector<std::string>& keys) {
+          const auto other = std::ranges::find_if_not(keys, is_own);
+          if (other == keys.end()) return CheckCancelled(options);
+          return absl::AlreadyExistsError(fmt::format(
+              "the AOF flushes or swaps database {}, where the cluster has other keys, such as {}; "
+              "empty that database, or have Redis rewrite the AOF with BGREWRITEAOF",
+              database, QuotedName(*other)));
+        });
     if (!status.ok()) return status;
   }
   return absl::OkStatus();
 }
 
-absl::Status CheckNoneExpires(RetryingClient& target, const std::vector<std::string_view>& keys) {
+absl::Status CheckNoneExpires(RetryingClient& target, const std::vector<std::string>& keys) {
   std::vector<std::vector<std::string_view>> questions;
   questions.reserve(keys.size());
   for (const std::string_view key : keys) questions.push_back({"PTTL", key});
@@ -109,14 +109,14 @@ absl::Status CheckNoOtherKeyExpires(const AofSurvey& survey, RetryingClient& tar
     if (line == std::string_view::npos ||
         text.find(",expires=", line) == text.find(",expires=0,", line))
       continue;
-    if (absl::Status status = target.Select(database); !status.ok()) return status;
-    absl::Status status = ScanTargetKeys(target, [&](std::vector<std::string_view> keys) {
-      if (absl::Status going = CheckCancelled(options); !going.ok()) return going;
-      std::erase_if(keys, [&](std::string_view key) {
-        return survey.snapshot_keys.MayHave(key) || survey.command_keys.MayHave(key);
-      });
-      return CheckNoneExpires(target, keys);
-    });
+    absl::Status status =
+        ScanDatabase(target, static_cast<int64_t>(database), [&](std::vector<std::string>& keys) {
+          if (absl::Status going = CheckCancelled(options); !going.ok()) return going;
+          std::erase_if(keys, [&](std::string_view key) {
+            return survey.snapshot_keys.MayHave(key) || survey.command_keys.MayHave(key);
+          });
+          return CheckNoneExpires(target, keys);
+        });
     if (!status.ok()) return status;
   }
   return absl::OkStatus();

@@ -33,7 +33,8 @@ Mirror::Mirror(SourceCluster& cluster, const Connector& connect_target, uint64_t
       omissions_(display),
       listener_(cluster, tasks_),
       scheduler_(cluster, source_, target_, omissions_, tasks_, bytes_per_s),
-      current_ms_(SteadyTimeMs()) {}
+      current_ms_(SteadyTimeMs()),
+      pass_(cluster, source_, target_) {}
 
 absl::Status Mirror::Start(TargetClaim& claim) {
   absl::Status status = target_.Survey();
@@ -70,7 +71,7 @@ absl::Status Mirror::FollowUntil(const std::function<bool()>& is_done) {
 }
 
 absl::Status Mirror::CatchUp(uint64_t more_ms) {
-  pass_ = FullPass();
+  pass_.Abandon();
   const uint64_t until_ms = SteadyTimeMs() + more_ms;
   absl::Status status = RunUntil([&] {
     return std::min(current_ms_, scheduler_.OldestLargeKeyMs().value_or(UINT64_MAX)) > until_ms;
@@ -154,14 +155,14 @@ absl::Status Mirror::LookForWrites(int64_t db, const std::vector<std::string>& n
 
 void Mirror::BeginPass(DatabaseSet databases, CopyCause cause) {
   pass_cause_ = cause;
-  pass_ = FullPass(cluster_, databases);
+  pass_.Begin(databases);
   pass_begun_ms_ = SteadyTimeMs();
   pass_since_ms_ = std::min(pass_begun_ms_, std::exchange(stale_since_ms_, UINT64_MAX));
   stale_.reset();
 }
 
 absl::Status Mirror::ContinuePass() {
-  const auto page = pass_.Next(source_, target_);
+  const auto page = pass_.Next();
   if (!page.ok()) return page.status();
   if (!page->names.empty()) databases_.set(page->db);
   const uint64_t now_ms = SteadyTimeMs();

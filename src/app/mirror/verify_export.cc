@@ -39,8 +39,9 @@ absl::Status VerifyExport(SourceCluster& cluster, RedisTarget& target, DatabaseS
     return absl::OkStatus();
   };
   absl::Status status;
-  for (FullPass pass(cluster, databases); status.ok() && !pass.has_ended();) {
-    const auto page = pass.Next(source, target);
+  FullPass pass(cluster, source, target);
+  for (pass.Begin(databases); status.ok() && !pass.has_ended();) {
+    const auto page = pass.Next();
     status = page.ok() ? compare(*page) : page.status();
     if (is_cancelled()) status.Update(absl::CancelledError("interrupted"));
     if (differences.compared() > 0)

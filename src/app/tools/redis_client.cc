@@ -22,6 +22,7 @@ namespace {
 constexpr const char* kPasswordVariable = "REDISCLI_AUTH";
 // The parser moves its whole buffer for each kilobyte that it consumes, so chunks are small.
 constexpr size_t kReplyChunkBytes = 16384;
+constexpr int kCancelCheckMs = 20;
 
 // What to do about an error of a server that has a password.
 std::string_view HintFor(std::string_view error) {
@@ -31,12 +32,6 @@ std::string_view HintFor(std::string_view error) {
 }
 
 void SetNonBlocking(int fd) { fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_NONBLOCK); }
-
-// False after the timeout.
-bool WaitForSocket(int fd, int16_t events, int timeout_ms) {
-  pollfd watched{.fd = fd, .events = events, .revents = 0};
-  return poll(&watched, 1, timeout_ms) != 0;
-}
 
 }  // namespace
 
@@ -172,6 +167,16 @@ absl::StatusOr<size_t> RedisClient::ReadSome() {
   return size;
 }
 
+bool RedisClient::WaitForSocket(int16_t events, int timeout_ms) const {
+  pollfd watched{.fd = context_->fd, .events = events, .revents = 0};
+  while (is_cancelled_ && (timeout_ms == kNoTimeout || timeout_ms > kCancelCheckMs)) {
+    if (poll(&watched, 1, kCancelCheckMs) != 0) return true;
+    if (is_cancelled_()) return false;
+    if (timeout_ms != kNoTimeout) timeout_ms -= kCancelCheckMs;
+  }
+  return poll(&watched, 1, timeout_ms) != 0;
+}
+
 absl::Status RedisClient::Send(std::string_view bytes) {
   while (!bytes.empty()) {
     const auto sent = WriteSome(bytes);
@@ -180,7 +185,7 @@ absl::Status RedisClient::Send(std::string_view bytes) {
     if (*sent > 0) continue;
     const auto got = ReadSome();
     if (!got.ok()) return got.status();
-    if (*got == 0 && !WaitForSocket(context_->fd, POLLIN | POLLOUT, timeout_ms_)) {
+    if (*got == 0 && !WaitForSocket(POLLIN | POLLOUT, timeout_ms_)) {
       return NoAnswer("timed out");
     }
   }
@@ -191,7 +196,7 @@ absl::StatusOr<bool> RedisClient::WaitForChunk(int wait_ms) {
   while (chunks_.empty()) {
     const auto got = ReadSome();
     if (!got.ok()) return got.status();
-    if (*got == 0 && !WaitForSocket(context_->fd, POLLIN, wait_ms)) return false;
+    if (*got == 0 && !WaitForSocket(POLLIN, wait_ms)) return false;
   }
   return true;
 }

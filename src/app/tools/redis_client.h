@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -88,6 +89,10 @@ class RedisClient {
 
   const std::string& name() const { return name_; }
   void set_timeout_ms(int timeout_ms) { timeout_ms_ = timeout_ms; }
+  // Once it says so, each wait ends as if it had timed out.
+  void set_is_cancelled(std::function<bool()> is_cancelled) {
+    is_cancelled_ = std::move(is_cancelled);
+  }
 
  private:
   using Context = std::unique_ptr<redisContext, decltype(&redisFree)>;
@@ -99,6 +104,8 @@ class RedisClient {
   // These two do not wait, and return the number of bytes moved.
   absl::StatusOr<size_t> WriteSome(std::string_view bytes);
   absl::StatusOr<size_t> ReadSome();
+  // False after the timeout.
+  bool WaitForSocket(int16_t events, int timeout_ms) const;
   absl::StatusOr<bool> WaitForChunk(int wait_ms);
   absl::StatusOr<std::string> NextChunk();
   absl::Status NoAnswer(std::string_view why) const;
@@ -108,6 +115,7 @@ class RedisClient {
   std::optional<TlsStream> tls_;  // over context_'s socket
   std::string name_;
   int timeout_ms_;
+  std::function<bool()> is_cancelled_;
   std::deque<std::string> chunks_;  // received, and not yet given to the parser
   bool has_replied_ = false;
 };

@@ -5,6 +5,7 @@ import pathlib
 import re
 import shutil
 import signal
+import threading
 import time
 import types
 
@@ -167,6 +168,20 @@ def test_changes_do_not_wait_for_a_scan_that_fails(directory):
         assert "trying again" not in running.log_text()
         link.lose = None
         arrives(redis, b"1", ("get", "scanned"))
+
+
+def test_a_pause_does_not_wait_for_a_scan_that_hangs(directory):
+    node, redis = start_node(directory), start_redis(directory)
+    run_all(node, ("set", "scanned", 1))
+    hangs, has_ended = threading.Event(), threading.Event()
+    with Link(node) as link:
+        link.lose = lambda reply: b"scanned" in reply and (hangs.set() or has_ended.wait())
+        running = Export(directory, link, redis, "--follow")
+        assert hangs.wait(30)
+        is_followed(node, redis)
+        running.signal(signal.SIGTERM)
+        running.ends(130, "has not finished")
+        has_ended.set()
 
 
 def test_only_ctrl_c_with_a_quiet_source_switches_over(directory):
