@@ -1,22 +1,21 @@
 #include "follow/fingerprint.h"
 
 #include <algorithm>
-#include <cstdlib>
+#include <bit>
+#include <optional>
 #include <utility>
 
 #include "base/hash.h"
-#include "bloom/bloom_layout.h"
-#include "fmt/format.h"
+#include "follow/page_reader.h"
 #include "import/translation.h"
 #include "json/json_parser.h"
 #include "system/wall_clock.h"
-#include "value/type.h"
 
 namespace kindred {
 namespace {
 
 constexpr size_t kFingerprintPageElements = 200;
-constexpr size_t kFingerprintPageBytes = size_t{256} << 10;
+constexpr size_t kBloomBlockBytes = 4096;
 constexpr uint64_t kFingerprintSecondMs = 1000;
 
 int64_t ComparableExpiry(const redisReply& time) { return time.integer < 0 ? -1 : time.integer; }
@@ -56,14 +55,13 @@ class KeyWalk {
     Ask({"TYPE", key_}, [this](const redisReply& type) {
       print_.type = StringIn(type);
       if (print_.type != "none" && print_.type != "hash") LivesUntil(UINT64_MAX);
-      if (print_.type == "string") ReadString(0);
-      if (print_.type == "list") ReadList(0);
-      if (print_.type == "zset") ReadSortedSet(0);
-      if (print_.type == "set") ReadSet("0");
-      if (print_.type == "hash") ReadHash("0");
-      if (print_.type == "stream") ReadStream();
-      if (print_.type == kJsonTypeName) ReadJson();
-      if (print_.type == kBloomTypeName) ReadBloomFilter(0);
+      const std::optional<Kind> kind = KindOfType(print_.type);
+      if (!kind.has_value()) return;
+      const PageReader::Options options = {.first_count = kFingerprintPageElements,
+                                           .count_max = kFingerprintPageElements,
+                                           .reads_field_expiry = detail_.of_fields};
+      ReadPage(reader_.emplace(key_, *kind, options));
+      if (kind == Kind::kStream) ReadGroups();
     });
   }
 
@@ -76,129 +74,71 @@ class KeyWalk {
     print_.end_ms = std::max(print_.end_ms, std::min(time_ms, key_end_ms_));
   }
 
-  uint64_t HashOf(const redisReply& reply, uint64_t seed = 0) {
-    print_.bytes += reply.len;
-    uint64_t hash = Hash64(StringIn(reply), seed + static_cast<uint64_t>(reply.integer));
-    for (const redisReply* element : ElementsIn(reply)) hash = HashOf(*element, hash);
-    return hash;
+  uint64_t HashOf(std::string_view bytes, uint64_t seed = 0) {
+    print_.bytes += bytes.size();
+    return Hash64(bytes, seed);
+  }
+  uint64_t HashOf(const redisReply& text, uint64_t seed = 0) {
+    return HashOf(StringIn(text), seed);
   }
 
-  CommandWords Range(const char* name, size_t from, size_t count) const {
-    return {name, key_, std::to_string(from), std::to_string(from + count - 1)};
-  }
-  static std::string PageSize() { return std::to_string(kFingerprintPageElements); }
-
-  void ReadString(size_t from) {
-    Ask(Range("GETRANGE", from, kFingerprintPageBytes), [this, from](const redisReply& page) {
-      print_.content += HashOf(page, from);
-      if (page.len == kFingerprintPageBytes) ReadString(from + page.len);
+  void ReadPage(PageReader& reader) {
+    Ask(reader.Question(), [this, &reader](const redisReply& page) {
+      const uint64_t offset = reader.offset();
+      Add(reader.Take(page), offset);
+      if (!reader.has_ended()) ReadPage(reader);
     });
   }
 
-  void ReadList(size_t from) {
-    Ask(Range("LRANGE", from, kFingerprintPageElements), [this, from](const redisReply& page) {
-      print_.content += HashOf(page, from);
-      if (page.elements == kFingerprintPageElements) ReadList(from + page.elements);
-    });
+  // The two servers may cut a collection into different pages.
+  void Add(const RdbObject& part, uint64_t offset) {
+    if (part.kind == Kind::kString) print_.content += HashOf(part.string, offset);
+    if (part.kind == Kind::kJson) AddJson(part.string);
+    if (part.kind == Kind::kBloom) AddBloomChunk(part, offset);
+    for (const std::string& element : part.elements)
+      print_.content += HashOf(element, part.kind == Kind::kList ? offset++ : 0);
+    // Adding zero drops the sign of -0.
+    for (const auto& [member, score] : part.members)
+      print_.content += HashOf(member, Hash64({}, std::bit_cast<uint64_t>(score + 0.0)));
+    for (const DumpedField& field : part.fields) AddField(field);
+    for (const DumpedEntry& entry : part.entries) {
+      uint64_t hash = HashOf(entry.id.ToString());
+      for (const std::string& word : entry.words) hash = HashOf(word, hash);
+      print_.content += hash;
+    }
   }
 
-  void ReadSortedSet(size_t from) {
-    CommandWords command = Range("ZRANGE", from, kFingerprintPageElements);
-    command.emplace_back("WITHSCORES");
-    Ask(std::move(command), [this, from](const redisReply& page) {
-      for (size_t i = 0; i < page.elements; i += 2) {
-        // Versions print scores differently, and adding zero drops the sign of -0.
-        const double score =
-            std::strtod(std::string(StringIn(ElementAt(page, i + 1))).c_str(), nullptr) + 0.0;
-        print_.content += Hash64(fmt::format("{}", score), HashOf(ElementAt(page, i)));
-      }
-      if (page.elements == 2 * kFingerprintPageElements)
-        ReadSortedSet(from + kFingerprintPageElements);
-    });
-  }
-
-  void ReadSet(std::string_view cursor) {
-    Ask({"SSCAN", key_, std::string(cursor), "COUNT", PageSize()}, [this](const redisReply& page) {
-      for (const redisReply* member : ElementsIn(ElementAt(page, 1)))
-        print_.content += HashOf(*member);
-      if (const std::string_view next = StringIn(ElementAt(page, 0)); next != "0") ReadSet(next);
-    });
-  }
-
-  struct HashedField {
-    std::string name;
-    uint64_t hash = 0;
-  };
-
-  void ReadHash(std::string_view cursor) {
-    Ask({"HSCAN", key_, std::string(cursor), "COUNT", PageSize()}, [this](const redisReply& page) {
-      const redisReply& pairs = ElementAt(page, 1);
-      std::vector<HashedField> fields;
-      for (size_t i = 0; i < pairs.elements; i += 2) {
-        const uint64_t hash = HashOf(ElementAt(pairs, i + 1), HashOf(ElementAt(pairs, i)));
-        if (detail_.of_fields) {
-          fields.push_back({std::string(StringIn(ElementAt(pairs, i))), hash});
-        } else {
-          AddField(hash, -1);
-        }
-      }
-      if (!fields.empty()) ReadFieldExpiries(fields);
-      if (const std::string_view next = StringIn(ElementAt(page, 0)); next != "0") ReadHash(next);
-    });
-  }
-
-  void ReadFieldExpiries(const std::vector<HashedField>& fields) {
-    CommandWords command = {"HPEXPIRETIME", key_, "FIELDS", std::to_string(fields.size())};
-    for (const HashedField& field : fields) command.push_back(field.name);
-    Ask(std::move(command), [this, fields](const redisReply& times) {
-      for (size_t i = 0; i < fields.size(); ++i)
-        AddField(fields[i].hash, ElementAt(times, i).integer);
-    });
-  }
-
-  // `time` is that of HPEXPIRETIME. The field may have expired since it was read.
-  void AddField(uint64_t hash, int64_t time) {
-    if (time == -1) {
+  void AddField(const DumpedField& field) {
+    const uint64_t hash = HashOf(field.value, HashOf(field.name));
+    if (field.expires_ms == kNever) {
       print_.content += hash;
       LivesUntil(UINT64_MAX);
-    } else if (time > 0) {
-      const auto time_ms = static_cast<uint64_t>(std::min(time, kLastFieldExpiryMs));
+    } else {
+      const uint64_t time_ms = std::min<uint64_t>(field.expires_ms, kLastFieldExpiryMs);
       print_.expiring[time_ms / kFingerprintSecondMs] += Hash64(std::to_string(time_ms), hash);
       LivesUntil(time_ms);
     }
   }
 
-  void ReadJson() {
-    Ask({"JSON.GET", key_}, [this](const redisReply& text) {
-      print_.bytes += text.len;
-      try {
-        JsonWork work(nullptr);
-        print_.content += HashOfJson(ParseJson(StringIn(text), work).value());
-      } catch (const CommandError&) {
-        print_.content += Hash64(StringIn(text));
-      }
-    });
+  void AddJson(std::string_view text) {
+    print_.bytes += text.size();
+    try {
+      JsonWork work(nullptr);
+      print_.content += HashOfJson(ParseJson(text, work).value());
+    } catch (const CommandError&) {
+      print_.content += Hash64(text);
+    }
   }
 
   // The servers' chunks differ in size, but begin at whole blocks of their link.
-  void ReadBloomFilter(int64_t iterator) {
-    constexpr size_t kBlockBytes = 4096;
-    Ask({"BF.SCANDUMP", key_, std::to_string(iterator)}, [this, iterator](const redisReply& page) {
-      std::string_view chunk = StringIn(ElementAt(page, 1));
-      // The layout has several encodings.
-      const auto layout = iterator == 0 ? BloomLayout::Decode(chunk) : std::nullopt;
-      const std::string encoded = layout.has_value() ? layout->Encode() : "";
-      if (layout.has_value()) chunk = encoded;
-      print_.bytes += chunk.size();
-      for (size_t at = 0; at < chunk.size(); at += kBlockBytes)
-        print_.content +=
-            Hash64(chunk.substr(at, kBlockBytes), static_cast<uint64_t>(iterator) + at);
-      if (const int64_t next = ElementAt(page, 0).integer; next > iterator) ReadBloomFilter(next);
-    });
+  void AddBloomChunk(const RdbObject& part, uint64_t offset) {
+    if (!part.bloom.links.empty()) print_.content += HashOf(part.bloom.Encode());
+    const std::string_view bits = part.string;
+    for (size_t at = 0; at < bits.size(); at += kBloomBlockBytes)
+      print_.content += HashOf(bits.substr(at, kBloomBlockBytes), offset + at);
   }
 
-  void ReadStream() {
-    ReadEntries("-");
+  void ReadGroups() {
     Ask({"XINFO", "STREAM", key_}, [this](const redisReply& info) {
       print_.content += HashOf(FieldIn(info, "last-generated-id"));
     });
@@ -211,24 +151,16 @@ class KeyWalk {
     });
   }
 
-  // Pages overlap by one entry, because Redis 5 has no exclusive ranges.
-  static std::string LastIdOf(const redisReply& page) {
-    return std::string(StringIn(ElementAt(ElementAt(page, page.elements - 1), 0)));
-  }
-
-  void ReadEntries(const std::string& from) {
-    Ask({"XRANGE", key_, from, "+", "COUNT", PageSize()}, [this](const redisReply& page) {
-      print_.content += HashOf(page);
-      if (page.elements == kFingerprintPageElements) ReadEntries(LastIdOf(page));
-    });
-  }
-
-  // Ids and consumers. Redis does not replicate every change of a delivery count.
-  void ReadPending(const std::string& group, const std::string& from) {
-    Ask({"XPENDING", key_, group, from, "+", PageSize()}, [this, group](const redisReply& page) {
+  // Ids and consumers. Redis does not replicate every change of a delivery count. Pages overlap by
+  // one entry, because Redis 5 has no exclusive ranges.
+  void ReadPending(const std::string& group, std::string_view from) {
+    const std::string count = std::to_string(kFingerprintPageElements);
+    Ask({"XPENDING", key_, group, std::string(from), "+", count}, [this,
+                                                                   group](const redisReply& page) {
       for (const redisReply* entry : ElementsIn(page))
         print_.content += HashOf(ElementAt(*entry, 1), HashOf(ElementAt(*entry, 0), Hash64(group)));
-      if (page.elements == kFingerprintPageElements) ReadPending(group, LastIdOf(page));
+      if (page.elements == kFingerprintPageElements)
+        ReadPending(group, StringIn(ElementAt(ElementAt(page, page.elements - 1), 0)));
     });
   }
 
@@ -237,6 +169,7 @@ class KeyWalk {
   KeyFingerprint& print_;
   std::vector<Question>& questions_;
   uint64_t key_end_ms_ = UINT64_MAX;
+  std::optional<PageReader> reader_;
 };
 
 }  // namespace
@@ -247,11 +180,6 @@ uint64_t KeyFingerprint::ContentAfter(uint64_t horizon_ms) const {
        ++each)
     sum += each->second;
   return sum;
-}
-
-bool SaysKeyHasChanged(std::string_view error) {
-  return error.starts_with("WRONGTYPE") || error.starts_with("NOGROUP") ||
-         error.starts_with("ERR no such key") || error.starts_with("ERR not found");
 }
 
 absl::StatusOr<std::vector<KeyFingerprint>> FingerprintKeys(RetryingClient& server, int64_t db,

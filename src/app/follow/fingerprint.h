@@ -2,7 +2,7 @@
 #define KINDRED_FOLLOW_FINGERPRINT_H_
 
 // Reduces keys to what two servers must agree on, however they encode it. Large values are read in
-// pages, with ordinary commands. A stream counts with its entries, last id, groups and pending
+// pages (follow/page_reader.h). A stream counts with its entries, last id, groups and pending
 // entries, but without idle times. One thread.
 
 #include <cstdint>
@@ -38,9 +38,6 @@ struct ExpiryDetail {
 absl::StatusOr<std::vector<KeyFingerprint>> FingerprintKeys(RetryingClient& server, int64_t db,
                                                             std::span<const std::string> keys,
                                                             ExpiryDetail detail);
-
-// Whether the error of a read means that the key was deleted or replaced since an earlier read.
-bool SaysKeyHasChanged(std::string_view error);
 
 }  // namespace kindred
 

@@ -6,12 +6,12 @@
 #include "base/quoted.h"
 #include "fmt/format.h"
 #include "follow/import_state.h"
+#include "follow/page_reader.h"
 #include "follow/source_identity.h"
 #include "import/key_scan.h"
 #include "import/libraries.h"
 #include "system/wall_clock.h"
 #include "tools/rate_limiter.h"
-#include "value/type.h"
 
 namespace kindred {
 namespace {
@@ -132,7 +132,7 @@ class ScanPass {
       const int64_t expiry_ms = ExpiryOfDumped(*answers[3], *answers[2]);
       if (type == "none" || payload.empty() || expiry_ms < -1) continue;
       limiter_.Wait(keys[i].size() + payload.size(), settings_.is_cancelled);
-      if (IsTypeOfKindred(type)) {
+      if (KindOfType(type).has_value()) {
         restores.push_back({"RESTORE", keys[i], std::to_string(std::max<int64_t>(expiry_ms, 0)),
                             std::string(payload), "REPLACE", "ABSTTL"});
         continue;
@@ -232,12 +232,6 @@ absl::StatusOr<std::map<std::string, std::string>> FunctionLibraries(RetryingCli
                       StringIn(FieldIn(*library, "library_code")));
   }
   return libraries;
-}
-
-bool IsTypeOfKindred(std::string_view type) {
-  constexpr std::string_view kTypeNames[] = {"string", "list",   "set",         "zset",
-                                             "hash",   "stream", kJsonTypeName, kBloomTypeName};
-  return std::ranges::count(kTypeNames, type) > 0;
 }
 
 }  // namespace kindred

@@ -31,9 +31,6 @@ absl::StatusOr<std::vector<std::string>> KeysMissingAt(RetryingClient& master, c
 // to list them.
 absl::StatusOr<std::map<std::string, std::string>> FunctionLibraries(RetryingClient& server);
 
-// Of an answer to TYPE.
-bool IsTypeOfKindred(std::string_view type);
-
 }  // namespace kindred
 
 #endif  // KINDRED_FOLLOW_SCAN_COPY_H_

@@ -6,6 +6,7 @@
 #include "fmt/format.h"
 #include "follow/differences.h"
 #include "follow/import_state.h"
+#include "follow/page_reader.h"
 #include "follow/scan_copy.h"
 #include "import/key_scan.h"
 
@@ -33,7 +34,7 @@ class SideBySide {
         target_(settings.connect_target, settings.is_cancelled, kPatient),
         differences_(target_, reporter, settings.bytes_per_s, settings.is_cancelled,
                      [&settings](int64_t, const std::string&, std::string_view type) {
-                       return settings.skip_unknown && !IsTypeOfKindred(type);
+                       return settings.skip_unknown && !KindOfType(type).has_value();
                      }) {
     for (const SourceMaster& master : masters) {
       clients_.emplace_back([&source, &master] { return source.Connect(master.address); },

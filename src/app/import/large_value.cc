@@ -2,12 +2,12 @@
 
 #include <algorithm>
 #include <deque>
+#include <functional>
 #include <iterator>
 #include <utility>
 
 #include "fmt/format.h"
 #include "import/expiry_check.h"
-#include "import/translation.h"
 #include "rdb/encoding.h"
 #include "rdb/file_parser.h"
 #include "rdb/object_payloads.h"
@@ -31,6 +31,13 @@ absl::Status EvictedWhileWritten(std::string_view key) {
       QuotedName(key)));
 }
 
+LargeValue::LargeValue(RetryingClient& target, const LoadOptions& options, std::string key)
+    : target_(target),
+      options_(options),
+      key_(std::move(key)),
+      writer_(PartWriter::Server::kKindred, key_, std::bind_front(&LargeValue::SendOrSpool, this)) {
+}
+
 template <typename Request>
 absl::Status LargeValue::SendInOrder(const Request& request, RetryingClient::Harmless harmless) {
   absl::Status status = has_written_ ? target_.Flush() : target_.Ask({"DEL", key_}).status();
@@ -38,30 +45,29 @@ absl::Status LargeValue::SendInOrder(const Request& request, RetryingClient::Har
   return status.ok() ? target_.Send(request, harmless) : status;
 }
 
+absl::Status LargeValue::SendOrSpool(const PartWriter::Request& request) {
+  if (request.size() == 1 && !is_spooling_) return SendInOrder(request.front());
+  RetryingClient::Transaction transaction;
+  for (const auto& command : request) transaction.Add(command);
+  return is_spooling_ ? Spool(transaction) : SendInOrder(transaction);
+}
+
 absl::Status LargeValue::Add(const RdbObject& part) {
-  absl::Status status;
-  const size_t count = part.ElementCount();
-  if (part.kind == Kind::kString) {
-    status = AddToString(part.string);
-  } else if (part.kind == Kind::kList) {
-    status = AddToList(part);
-  } else if (part.kind == Kind::kStream) {
-    status = SpoolEntries(part);
-  } else if (part.kind == Kind::kBloom) {
-    status = SpoolBits(part.string);
-  } else if (part.kind == Kind::kJson) {
-    status = SendInOrder({"JSON.SET", key_, "$", part.string});
-  } else {
-    status = is_sorting_ ? Sort(part) : Gather(part);
-  }
-  size_ += count + part.string.size();
-  return status;
+  if (part.kind == Kind::kString) NoteFirstByte(part.string);
+  size_ += part.ElementCount() + part.string.size();
+  is_spooling_ = part.kind == Kind::kStream || part.kind == Kind::kBloom;
+  if (!part.NeedsElements() || part.kind == Kind::kList) return writer_.Add(part);
+  return is_sorting_ ? Sort(part) : Gather(part);
 }
 
 absl::Status LargeValue::Finish(const RdbObject& last_part, uint64_t expires_ms) {
   absl::Status status = Add(last_part);
-  if (status.ok() && last_part.kind == Kind::kStream) status = FinishStream(last_part);
-  if (status.ok() && last_part.kind == Kind::kBloom) status = FinishBloomFilter(last_part.bloom);
+  is_spooling_ = false;
+  if (status.ok()) status = writer_.Begin(last_part);
+  if (status.ok()) status = SendSpooled();
+  // XSETID would blame the file for a key that was evicted.
+  if (status.ok() && last_part.kind == Kind::kStream) status = CheckSize(Kind::kStream);
+  if (status.ok()) status = writer_.End(last_part);
   if (status.ok()) status = FinishUnordered(last_part.kind);
   if (status.ok()) status = CheckWhole(last_part.kind);
   if (!status.ok() || expires_ms == kNever) return status;
@@ -72,24 +78,12 @@ absl::Status LargeValue::Abandon() {
   return has_written_ ? target_.Ask({"DEL", key_}).status() : absl::OkStatus();
 }
 
-absl::Status LargeValue::AddToString(std::string_view bytes) {
+void LargeValue::NoteFirstByte(std::string_view bytes) {
   const size_t nonzero = bytes.find_first_not_of('\0');
   if (!first_nonzero_offset_.has_value() && nonzero != std::string_view::npos) {
     first_nonzero_offset_ = size_ + nonzero;
     first_nonzero_byte_ = bytes[nonzero];
   }
-  return SendInOrder({"SETRANGE", key_, std::to_string(size_), bytes});
-}
-
-// The first command removes what an earlier attempt has pushed.
-absl::Status LargeValue::AddToList(const RdbObject& part) {
-  RetryingClient::Transaction transaction;
-  size_ == 0 ? transaction.Add({"DEL", key_})
-             : transaction.Add({"LTRIM", key_, "0", std::to_string(size_ - 1)});
-  std::vector<std::string_view> words = {size_ == 0 ? "RPUSH" : "RPUSHX", key_};
-  words.insert(words.end(), part.elements.begin(), part.elements.end());
-  transaction.Add(words);
-  return SendInOrder(transaction);
 }
 
 absl::Status LargeValue::Gather(const RdbObject& part) {
@@ -166,28 +160,8 @@ absl::Status LargeValue::BuildTree(PageOrder& order, std::string_view name) {
 }
 
 absl::Status LargeValue::AddElements(const RdbObject& part) {
-  const bool is_set = part.kind == Kind::kSet, is_hash = part.kind == Kind::kHash;
-  std::vector<std::string_view> words = {is_set ? "SADD" : is_hash ? "HSET" : "ZADD", key_};
-  std::deque<std::string> scores;
-  RetryingClient::Transaction transaction;
-  for (size_t i = 0; i < part.ElementCount(); ++i) {
-    if (is_set) {
-      words.emplace_back(part.elements[i]);
-    } else if (!is_hash) {
-      words.emplace_back(scores.emplace_back(fmt::format("{}", part.members[i].score)));
-      words.emplace_back(part.members[i].member);
-    } else if (const DumpedField& field = part.fields[i]; field.expires_ms == kNever) {
-      words.insert(words.end(), {field.name, field.value});
-    } else {
-      const std::string time =
-          std::to_string(std::min<uint64_t>(field.expires_ms, kLastFieldExpiryMs));
-      transaction.Add({"HSETEX", key_, "PXAT", time, "FIELDS", "1", field.name, field.value});
-    }
-  }
   NoteFirstField(part);
-  if (transaction.commands == 0) return SendInOrder(words);
-  if (words.size() > 2) transaction.Add(words);
-  return SendInOrder(transaction);
+  return writer_.Add(part);
 }
 
 void LargeValue::NoteFirstField(const RdbObject& part) {
@@ -196,32 +170,6 @@ void LargeValue::NoteFirstField(const RdbObject& part) {
   const DumpedField& field = *std::ranges::max_element(part.fields, {}, end_of);
   if (first_fields_.empty() || end_of(field) > end_of(first_fields_.back()))
     first_fields_.push_back({field.name, "", field.expires_ms});
-}
-
-absl::Status LargeValue::SpoolEntries(const RdbObject& part) {
-  RetryingClient::Transaction transaction;
-  for (const DumpedEntry& entry : part.entries) {
-    const std::string id = entry.id.ToString();
-    std::vector<std::string_view> words = {"XADD", key_, "NOMKSTREAM", id};
-    words.insert(words.end(), entry.words.begin(), entry.words.end());
-    transaction.Add(words);
-  }
-  return Spool(transaction);
-}
-
-absl::Status LargeValue::SpoolBits(std::string_view bits) {
-  if (bits.find_first_not_of('\0') == std::string_view::npos) return absl::OkStatus();
-  RetryingClient::Transaction transaction;
-  transaction.Add({"BF.LOADCHUNK", key_, std::to_string(size_ + bits.size() + 1), bits});
-  return Spool(transaction);
-}
-
-absl::Status LargeValue::FinishBloomFilter(const BloomLayout& layout) {
-  RetryingClient::Transaction transaction;
-  transaction.Add({"DEL", key_});
-  transaction.Add({"BF.LOADCHUNK", key_, "1", layout.Encode()});
-  const absl::Status status = SendInOrder(transaction);
-  return status.ok() ? SendSpooled() : status;
 }
 
 absl::Status LargeValue::Spool(const RetryingClient::Transaction& transaction) {
@@ -256,18 +204,6 @@ absl::Status LargeValue::SendSpooled() {
   return status;
 }
 
-absl::Status LargeValue::FinishStream(const RdbObject& last_part) {
-  absl::Status status =
-      SendInOrder({"RESTORE", key_, "0", EmptyStreamPayload(last_part), "REPLACE"});
-  if (status.ok()) status = SendSpooled();
-  if (status.ok()) status = CheckSize(Kind::kStream);
-  if (!status.ok()) return status;
-  const Stream::Counters& counters = last_part.counters;
-  return SendInOrder({"XSETID", key_, counters.last_id.ToString(), "ENTRIESADDED",
-                      std::to_string(counters.entries_added), "MAXDELETEDID",
-                      std::min(counters.max_deleted_id, counters.last_id).ToString()});
-}
-
 // A JSON document has one part, and the chunks of a Bloom filter need their key.
 absl::Status LargeValue::CheckWhole(Kind kind) {
   absl::Status status = target_.Flush();
@@ -296,7 +232,7 @@ absl::Status LargeValue::CheckFirstByte() {
   const std::string offset = std::to_string(*first_nonzero_offset_);
   const auto reply = target_.Ask({"GETRANGE", key_, offset, offset});
   if (!reply.ok()) return reply.status();
-  const bool is_there = (*reply)->len == 1 && (*reply)->str[0] == first_nonzero_byte_;
+  const bool is_there = StringIn(**reply) == std::string_view(&first_nonzero_byte_, 1);
   return is_there ? absl::OkStatus() : EvictedWhileWritten(key_);
 }
 

@@ -1,17 +1,14 @@
-// Writes a value part by part. Each request waits for the one before it, and has the same effect if
-// it is run twice. The key is visible meanwhile, and gets its expiry time last.
+// Loads a large value from RDB into a Kindred: it brings the parts into the order in which they are
+// written (import/part_writer.h), and checks the result. The key is visible meanwhile, and gets its
+// expiry time last.
 //
 // A set, hash or sorted set is gathered in memory up to a limit. If it ends there, it is written by
 // one RESTORE, which builds its trees bottom-up. Beyond the limit it is added in the order of its
 // pages (import/page_order.h), so its trees still grow page by page. A sorted set is sent once for
 // each of its two orders, with ZBUILD; or with ZADD, if the target refuses that.
 //
-// A stream's groups follow its entries in RDB, but only RESTORE can create them exactly: no command
-// sets a consumer's times, or makes a deleted entry pending. So the entries wait in a temporary
-// file until a stream without entries is restored.
-//
-// A Bloom filter's layout follows its bits, which wait in the same way. A JSON document is one
-// part.
+// In RDB a stream's groups follow its entries, and a Bloom filter's layout follows its bits. They
+// have to be written first, so the requests for the rest wait in a temporary file.
 //
 // The target may evict the key between two parts, and the next part would create it anew. Finish()
 // then fails.
@@ -29,6 +26,7 @@
 #include "import/input_file.h"
 #include "import/load_options.h"
 #include "import/page_order.h"
+#include "import/part_writer.h"
 #include "import/retrying_client.h"
 #include "rdb/object.h"
 
@@ -36,8 +34,8 @@ namespace kindred {
 
 class LargeValue {
  public:
-  LargeValue(RetryingClient& target, const LoadOptions& options, std::string key)
-      : target_(target), options_(options), key_(std::move(key)) {}
+  LargeValue(RetryingClient& target, const LoadOptions& options, std::string key);
+  LargeValue(const LargeValue&) = delete;
 
   absl::Status Add(const RdbObject& part);
   absl::Status Finish(const RdbObject& last_part, uint64_t expires_ms);
@@ -47,8 +45,8 @@ class LargeValue {
  private:
   template <typename Request = RetryingClient::Words>
   absl::Status SendInOrder(const Request& request, RetryingClient::Harmless harmless = {});
-  absl::Status AddToString(std::string_view bytes);
-  absl::Status AddToList(const RdbObject& part);
+  absl::Status SendOrSpool(const PartWriter::Request& request);
+  void NoteFirstByte(std::string_view bytes);
   absl::Status Gather(const RdbObject& part);
   absl::Status RestoreGathered();
   absl::Status FinishUnordered(Kind kind);
@@ -58,12 +56,8 @@ class LargeValue {
   void NoteFirstField(const RdbObject& part);
   absl::Status BuildSortedSet();
   absl::Status BuildTree(PageOrder& order, std::string_view name);
-  absl::Status SpoolEntries(const RdbObject& part);
-  absl::Status SpoolBits(std::string_view bits);
   absl::Status Spool(const RetryingClient::Transaction& transaction);
   absl::Status SendSpooled();
-  absl::Status FinishBloomFilter(const BloomLayout& layout);
-  absl::Status FinishStream(const RdbObject& last_part);
   absl::Status CheckWhole(Kind kind);
   absl::Status CheckSize(Kind kind);
   absl::Status CheckFirstByte();
@@ -72,7 +66,9 @@ class LargeValue {
   RetryingClient& target_;
   const LoadOptions& options_;
   const std::string key_;
+  PartWriter writer_;
   bool has_written_ = false;
+  bool is_spooling_ = false;
   uint64_t size_ = 0;  // elements, or bytes of a string
   // A string that is created anew has the right size, but begins with zeros.
   std::optional<uint64_t> first_nonzero_offset_;

@@ -7,8 +7,11 @@
 #include "fmt/format.h"
 #include "follow/differences.h"
 #include "mirror/paged_copy.h"
-#include "mirror/target_payloads.h"
 #include "rdb/encoding.h"
+#include "rdb/object_parser.h"
+#include "rdb/object_payloads.h"
+#include "rdb/payload.h"
+#include "tree/tree_stop.h"
 #include "value/type.h"
 
 namespace kindred {
@@ -18,6 +21,21 @@ namespace {
 absl::StatusOr<uint64_t> IgnoreRefusedRead(const absl::Status& error) {
   if (absl::IsFailedPrecondition(error)) return uint64_t{0};
   return error;
+}
+
+// Takes the payload of a hash whose fields expire. The result has the times in Valkey's encoding,
+// or lacks them.
+absl::StatusOr<std::string> RecodeExpiringHash(std::string_view payload, bool for_valkey) {
+  try {
+    RdbReader in(WithoutPayloadFooter(payload), SIZE_MAX);
+    const auto type = static_cast<RdbType>(in.Byte());
+    RdbObject hash = ParseObject(type, PayloadVersion(payload), in);
+    if (for_valkey) return ValkeyHashPayload(hash.fields);
+    for (DumpedField& field : hash.fields) field.expires_ms = kNever;
+    return UnorderedPayload(hash);
+  } catch (const CommandError&) {
+    return absl::DataLossError("the source has sent a payload that cannot be read");
+  }
 }
 
 }  // namespace

@@ -2,30 +2,24 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <map>
+#include <optional>
 #include <utility>
 #include <vector>
 
-#include "follow/fingerprint.h"
-#include "mirror/target_payloads.h"
+#include "follow/page_reader.h"
+#include "import/part_writer.h"
 #include "system/wall_clock.h"
-#include "value/type.h"
 
 namespace kindred {
 namespace {
 
-constexpr int64_t kCopiedPageBytes = int64_t{256} << 10;
-constexpr int64_t kCopiedPageElementsMax = 2000;
+constexpr uint64_t kFirstCopiedElements = 4;
+constexpr uint64_t kCopiedElementsMax = 2000;
 
-size_t BytesInReply(const redisReply& reply) {
-  size_t bytes = reply.len;
-  for (const redisReply* element : ElementsIn(reply)) bytes += BytesInReply(*element);
-  return bytes;
-}
+absl::Status KeyHasChanged() { return absl::NotFoundError("the key has changed"); }
 
-CommandWords WithElements(CommandWords command, const redisReply& list) {
-  for (const redisReply* element : ElementsIn(list)) command.emplace_back(StringIn(*element));
-  return command;
-}
+uint64_t UnsignedIn(const redisReply& reply) { return static_cast<uint64_t>(reply.integer); }
 
 // The entry from which `derived_ms` comes may have been acknowledged or claimed meanwhile.
 int64_t PlausibleNowMs(int64_t derived_ms) {
@@ -34,208 +28,147 @@ int64_t PlausibleNowMs(int64_t derived_ms) {
   return std::abs(derived_ms - now_ms) <= kErrorMsMax ? derived_ms : now_ms;
 }
 
+// Of an item of XINFO STREAM FULL; without its pending entries.
+DumpedGroup GroupIn(const redisReply& listed) {
+  DumpedGroup group;
+  group.name = StringIn(FieldIn(listed, "name"));
+  group.position.last_delivered_id = StreamIdIn(FieldIn(listed, "last-delivered-id"));
+  if (const redisReply& read = FieldIn(listed, "entries-read"); read.type == REDIS_REPLY_INTEGER)
+    group.position.entries_read = UnsignedIn(read);
+  for (const redisReply* each : ElementsIn(FieldIn(listed, "consumers"))) {
+    StreamConsumer& consumer = group.consumers.emplace_back();
+    consumer.name = StringIn(FieldIn(*each, "name"));
+    consumer.seen_ms = UnsignedIn(FieldIn(*each, "seen-time"));
+  }
+  return group;
+}
+
 class PageCopier {
  public:
-  explicit PageCopier(const PagedCopy& copy)
-      : copy_(copy), key_(copy.key), scratch_(copy.scratch_key) {}
+  explicit PageCopier(const PagedCopy& copy) : copy_(copy), key_(copy.key) {}
 
-  absl::StatusOr<std::string> Run(std::string_view type) {
-    absl::Status status = CopyValue(type);
+  absl::StatusOr<std::string> Run(Kind kind) {
+    PageReader::Options options = {.first_count = kFirstCopiedElements,
+                                   .count_max = kCopiedElementsMax,
+                                   .reads_field_expiry = true};
+    head_.kind = kind;
+    absl::Status status = kind == Kind::kList     ? ReadLength(options)
+                          : kind == Kind::kStream ? ReadStreamHead(options)
+                                                  : absl::OkStatus();
+    if (status.ok()) status = CopyPages(PageReader(key_, kind, options));
+    if (absl::IsInvalidArgument(status) && HasFilterChanged()) return KeyHasChanged();
     if (status.ok()) status = ReplaceKey();
     if (!status.ok()) return status;
     return loss_;
   }
 
  private:
-  using OnPage = absl::Status (PageCopier::*)(const redisReply&);
-
-  absl::Status CopyValue(std::string_view type) {
-    if (type == "string") return CopyString();
-    if (type == "list") return CopyList();
-    if (type == "set") return Scan("SSCAN", &PageCopier::AddMembers);
-    if (type == "zset") return Scan("ZSCAN", &PageCopier::AddScoredMembers);
-    if (type == "hash") return Scan("HSCAN", &PageCopier::AddFields);
-    if (type == "stream") return CopyStream();
-    if (type == kBloomTypeName) return CopyBloomFilter();
-    if (type == "none") return absl::NotFoundError("the key has changed");
-    return absl::InvalidArgumentError("it is too large for the target");
-  }
-
   absl::StatusOr<RedisClient::Reply> Read(const CommandWords& command) const {
     auto reply = copy_.source.Ask(copy_.db, command, "");
-    if (!reply.ok() || (*reply)->type != REDIS_REPLY_ERROR) return reply;
-    if (SaysKeyHasChanged(StringIn(**reply))) return absl::NotFoundError("the key has changed");
-    return ErrorFrom("the source", **reply);
+    if (!reply.ok()) return reply;
+    if ((*reply)->type == REDIS_REPLY_ERROR)
+      return SaysKeyHasChanged(StringIn(**reply)) ? KeyHasChanged()
+                                                  : ErrorFrom("the source", **reply);
+    copy_.on_bytes(BytesInReply(**reply));
+    return reply;
   }
 
-  // Fits the size of the next page to that of the elements.
-  absl::StatusOr<RedisClient::Reply> ReadPage(const CommandWords& command) {
-    auto page = Read(command);
-    if (!page.ok()) return page;
-    const size_t bytes = BytesInReply(**page);
-    const int64_t fitting = count_ * kCopiedPageBytes / static_cast<int64_t>(bytes + 1);
-    count_ = std::clamp<int64_t>(fitting, 1, std::min(2 * count_, kCopiedPageElementsMax));
-    copy_.on_bytes(bytes);
-    return page;
+  absl::StatusOr<RdbObject> ReadPart(PageReader& reader) {
+    const auto page = Read(reader.Question());
+    if (!page.ok()) return page.status();
+    RdbObject part = reader.Take(**page);
+    if (copy_.target.facts().has_field_expiry) return part;
+    for (DumpedField& field : part.fields) {
+      if (std::exchange(field.expires_ms, kNever) != kNever) loss_ = kLosesFieldExpiry;
+    }
+    return part;
   }
 
-  absl::Status Write(const CommandWords& command) const { return WriteAll({command}); }
-  absl::Status WriteAll(std::vector<CommandWords> commands) const {
+  absl::Status Write(const PartWriter::Request& request) const {
+    std::vector<CommandWords> commands;
+    commands.reserve(request.size());
+    for (const auto& words : request) commands.emplace_back(words.begin(), words.end());
     return copy_.target.Write(copy_.db, std::move(commands));
   }
 
-  CommandWords Range(const char* name, int64_t from, int64_t count) const {
-    return {name, key_, std::to_string(from), std::to_string(from + count - 1)};
-  }
-
-  absl::Status CopyString() {
-    for (int64_t from = 0;; from += kCopiedPageBytes) {
-      const auto page = ReadPage(Range("GETRANGE", from, kCopiedPageBytes));
-      if (!page.ok()) return page.status();
-      const std::string bytes(StringIn(**page));
-      absl::Status status = Write({"APPEND", scratch_, bytes});
-      if (!status.ok() || std::ssize(bytes) < kCopiedPageBytes) return status;
+  absl::Status CopyPages(PageReader reader) {
+    if (head_.kind == Kind::kBloom) {
+      auto layout = ReadPart(reader);
+      if (!layout.ok()) return layout.status();
+      head_ = *std::move(layout);
     }
+    PartWriter writer(PartWriter::Server::kRedis, copy_.scratch_key,
+                      [this](const auto& request) { return Write(request); });
+    absl::Status status = writer.Begin(head_);
+    while (status.ok() && !reader.has_ended()) {
+      const auto part = ReadPart(reader);
+      status = part.ok() ? writer.Add(*part) : part.status();
+    }
+    return status.ok() ? writer.End(head_) : status;
   }
 
-  // It stops at the first length, since the list may grow faster than it is read.
-  absl::Status CopyList() {
+  // A Bloom filter that has grown has chunks beyond the layout that the target has got.
+  bool HasFilterChanged() const {
+    if (head_.kind != Kind::kBloom) return false;
+    const auto page = Read({"BF.SCANDUMP", key_, "0"});
+    const auto layout =
+        page.ok() ? BloomLayout::Decode(StringIn(ElementAt(**page, 1))) : std::nullopt;
+    return !layout || layout->Sum(&BloomLink::bytes) != head_.bloom.Sum(&BloomLink::bytes);
+  }
+
+  absl::Status ReadLength(PageReader::Options& options) const {
     const auto length = Read({"LLEN", key_});
-    absl::Status status = length.status();
-    for (int64_t from = 0; status.ok() && from < (*length)->integer;) {
-      const auto page = ReadPage(Range("LRANGE", from, count_));
-      if (!page.ok() || (*page)->elements == 0) return page.status();
-      from += static_cast<int64_t>((*page)->elements);
-      status = Write(WithElements({"RPUSH", scratch_}, **page));
-    }
-    return status;
-  }
-
-  absl::Status Scan(const char* name, OnPage on_page) {
-    std::string cursor = "0";
-    absl::Status status;
-    do {
-      const auto page = ReadPage({name, key_, cursor, "COUNT", std::to_string(count_)});
-      if (!page.ok()) return page.status();
-      cursor = StringIn(ElementAt(**page, 0));
-      if (ElementAt(**page, 1).elements > 0) status = (this->*on_page)(ElementAt(**page, 1));
-    } while (status.ok() && cursor != "0");
-    return status;
-  }
-
-  absl::Status AddMembers(const redisReply& members) {
-    return Write(WithElements({"SADD", scratch_}, members));
-  }
-
-  absl::Status AddScoredMembers(const redisReply& pairs) {
-    CommandWords command = WithElements({"ZADD", scratch_}, pairs);
-    for (size_t i = 2; i + 1 < command.size(); i += 2) command[i].swap(command[i + 1]);
-    return Write(command);
-  }
-
-  absl::Status AddFields(const redisReply& pairs) {
-    CommandWords question = {"HPEXPIRETIME", key_, "FIELDS", std::to_string(pairs.elements / 2)};
-    for (size_t i = 0; i < pairs.elements; i += 2)
-      question.emplace_back(StringIn(ElementAt(pairs, i)));
-    const auto times = Read(question);
-    if (!times.ok()) return times.status();
-    std::vector<CommandWords> commands = {WithElements({"HSET", scratch_}, pairs)};
-    for (size_t i = 0; i < (*times)->elements; ++i) {
-      const int64_t time = ElementAt(**times, i).integer;
-      if (time == -1) continue;
-      const std::string field(StringIn(ElementAt(pairs, 2 * i)));
-      if (time < 0) {
-        commands.push_back({"HDEL", scratch_, field});
-      } else if (copy_.target.facts().has_field_expiry) {
-        commands.push_back({"HPEXPIREAT", scratch_, std::to_string(time), "FIELDS", "1", field});
-      } else {
-        loss_ = kLosesFieldExpiry;
-      }
-    }
-    return WriteAll(std::move(commands));
+    if (length.ok()) options.length_max = UnsignedIn(**length);
+    return length.status();
   }
 
   // The COUNT of XINFO also applies to the entries, so it cannot list all that are pending.
-  absl::Status CopyStream() {
-    const auto info = Read({"XINFO", "STREAM", key_, "FULL", "COUNT", "1"});
-    if (!info.ok()) return info.status();
-    std::vector<EncodedPending> pending;
-    for (const redisReply* group : ElementsIn(FieldIn(**info, "groups"))) {
-      absl::Status status = ReadPending(*group, pending.emplace_back());
+  absl::Status ReadStreamHead(PageReader::Options& options) {
+    const auto reply = Read({"XINFO", "STREAM", key_, "FULL", "COUNT", "1"});
+    if (!reply.ok()) return reply.status();
+    const redisReply& info = **reply;
+    head_.counters.last_id = options.last_id = StreamIdIn(FieldIn(info, "last-generated-id"));
+    head_.counters.max_deleted_id = StreamIdIn(FieldIn(info, "max-deleted-entry-id"));
+    head_.counters.entries_added = UnsignedIn(FieldIn(info, "entries-added"));
+    if (FieldIn(info, "pids-tracked").integer > 0) loss_ = kLosesStreamState;
+    for (const redisReply* listed : ElementsIn(FieldIn(info, "groups"))) {
+      if (FieldIn(*listed, "nacked-count").integer > 0) loss_ = kLosesStreamState;
+      absl::Status status = ReadPending(*listed, head_.groups.emplace_back(GroupIn(*listed)));
       if (!status.ok()) return status;
-    }
-    if (HasStreamState(**info)) loss_ = kLosesStreamState;
-    const std::string last_id(StringIn(FieldIn(**info, "last-generated-id")));
-    absl::Status status = Write({"RESTORE", scratch_, "0", StreamGroupsPayload(**info, pending)});
-    if (status.ok()) status = CopyEntries(last_id);
-    if (!status.ok()) return status;
-    return Write({"XSETID", scratch_, last_id, "ENTRIESADDED",
-                  std::to_string(FieldIn(**info, "entries-added").integer), "MAXDELETEDID",
-                  std::string(StringIn(FieldIn(**info, "max-deleted-entry-id")))});
-  }
-
-  // XPENDING tells idle times, and XINFO the delivery time of the first entry. Each page begins
-  // with an entry whose time is known, and so tells when it was read. It stops at the first count,
-  // since the list may grow faster than it is read.
-  absl::Status ReadPending(const redisReply& group, EncodedPending& pending) {
-    const std::string name(StringIn(FieldIn(group, "name")));
-    const redisReply& first = ElementAt(FieldIn(group, "pending"), 0);
-    std::string id(StringIn(ElementAt(first, 0)));
-    int64_t delivery_ms = ElementAt(first, 2).integer;
-    for (bool has_more = !id.empty(); has_more;) {
-      const auto page =
-          Read({"XPENDING", key_, name, id, "+", std::to_string(kCopiedPageElementsMax)});
-      if (!page.ok()) return page.status();
-      copy_.on_bytes(BytesInReply(**page));
-      const int64_t read_ms =
-          PlausibleNowMs(delivery_ms + ElementAt(ElementAt(**page, 0), 2).integer);
-      for (const redisReply* entry : ElementsIn(**page)) {
-        if (pending.count > 0 && StringIn(ElementAt(*entry, 0)) == id) continue;
-        id = StringIn(ElementAt(*entry, 0));
-        const int64_t idle_ms = ElementAt(*entry, 2).integer;  // -1: it is released
-        delivery_ms = idle_ms < 0 ? 0 : std::max<int64_t>(read_ms - idle_ms, 0);
-        pending.Add(id, StringIn(ElementAt(*entry, 1)), static_cast<uint64_t>(delivery_ms),
-                    static_cast<uint64_t>(ElementAt(*entry, 3).integer));
-      }
-      has_more = std::ssize(ElementsIn(**page)) == kCopiedPageElementsMax &&
-                 std::cmp_less(pending.count, FieldIn(group, "pel-count").integer);
     }
     return absl::OkStatus();
   }
 
-  absl::Status CopyEntries(const std::string& last_id) {
-    absl::Status status;
-    for (std::string id = "0-0"; status.ok() && id != last_id;) {
-      const auto page =
-          ReadPage({"XRANGE", key_, "(" + id, last_id, "COUNT", std::to_string(count_)});
-      if (!page.ok() || (*page)->elements == 0) return page.status();
-      std::vector<CommandWords> commands;
+  // XPENDING tells idle times, and XINFO the delivery time of the first entry. Each page begins
+  // with an entry whose time is known, and so tells when it was read. It stops at the first count,
+  // since the list may grow faster than it is read. Released entries get a consumer without a name.
+  absl::Status ReadPending(const redisReply& listed, DumpedGroup& group) const {
+    std::map<std::string, uint64_t> indexes;  // of the consumers
+    for (const StreamConsumer& each : group.consumers) indexes.emplace(each.name, indexes.size());
+    const redisReply& first = ElementAt(FieldIn(listed, "pending"), 0);
+    StreamId id = StreamIdIn(ElementAt(first, 0));
+    int64_t delivery_ms = ElementAt(first, 2).integer;
+    for (bool has_more = first.elements > 0; has_more;) {
+      const auto page = Read(
+          {"XPENDING", key_, group.name, id.ToString(), "+", std::to_string(kCopiedElementsMax)});
+      if (!page.ok()) return page.status();
+      const int64_t read_ms =
+          PlausibleNowMs(delivery_ms + ElementAt(ElementAt(**page, 0), 2).integer);
       for (const redisReply* entry : ElementsIn(**page)) {
-        id = StringIn(ElementAt(*entry, 0));
-        commands.push_back(WithElements({"XADD", scratch_, id}, ElementAt(*entry, 1)));
+        const StreamId previous = std::exchange(id, StreamIdIn(ElementAt(*entry, 0)));
+        if (id == previous && !group.pending.empty()) continue;
+        const int64_t idle_ms = ElementAt(*entry, 2).integer;  // -1: it is released
+        delivery_ms = idle_ms < 0 ? 0 : std::max<int64_t>(read_ms - idle_ms, 0);
+        const auto [consumer, is_new] =
+            indexes.try_emplace(std::string(StringIn(ElementAt(*entry, 1))), indexes.size());
+        if (is_new) group.consumers.emplace_back().name = consumer->first;
+        group.pending.push_back({id, consumer->second, static_cast<uint64_t>(delivery_ms),
+                                 UnsignedIn(ElementAt(*entry, 3))});
       }
-      status = WriteAll(std::move(commands));
+      has_more = (*page)->elements == kCopiedElementsMax &&
+                 group.pending.size() < UnsignedIn(FieldIn(listed, "pel-count"));
     }
-    return status;
-  }
-
-  // A filter that grows meanwhile has chunks beyond the layout that the target has got.
-  absl::Status CopyBloomFilter() {
-    const auto before = Read({"BF.INFO", key_});
-    if (!before.ok()) return before.status();
-    absl::Status status;
-    for (std::string iterator = "0"; status.ok();) {
-      const auto page = ReadPage({"BF.SCANDUMP", key_, iterator});
-      if (!page.ok() || ElementAt(**page, 0).integer == 0) return page.status();
-      iterator = std::to_string(ElementAt(**page, 0).integer);
-      status =
-          Write({"BF.LOADCHUNK", scratch_, iterator, std::string(StringIn(ElementAt(**page, 1)))});
-    }
-    if (!absl::IsInvalidArgument(status)) return status;
-    const auto after = Read({"BF.INFO", key_});
-    if (!after.ok()) return after.status();
-    const bool has_grown = FieldIn(**before, "Size").integer != FieldIn(**after, "Size").integer;
-    return has_grown ? absl::NotFoundError("the key has changed") : status;
+    return absl::OkStatus();
   }
 
   // RENAME by itself would free the old value on the server's main thread. It is rejected if all
@@ -244,23 +177,25 @@ class PageCopier {
     const auto time = Read({"PEXPIRETIME", key_});
     if (!time.ok()) return time.status();
     const int64_t expiry_ms = (*time)->integer;
-    if (expiry_ms < -1) return absl::NotFoundError("the key has changed");
-    std::vector<CommandWords> commands = {{"UNLINK", key_}, {"RENAME", scratch_, key_}};
+    if (expiry_ms < -1) return KeyHasChanged();
+    std::vector<CommandWords> commands = {{"UNLINK", key_}, {"RENAME", copy_.scratch_key, key_}};
     if (expiry_ms >= 0) commands.push_back({"PEXPIREAT", key_, std::to_string(expiry_ms)});
     return copy_.target.TryWrite(copy_.db, std::move(commands)).status();
   }
 
   const PagedCopy& copy_;
   const std::string& key_;
-  const std::string& scratch_;
-  int64_t count_ = 4;  // elements of the next page
+  RdbObject head_;
   std::string loss_;
 };
 
 }  // namespace
 
 absl::StatusOr<std::string> CopyInPages(const PagedCopy& copy, std::string_view type) {
-  return PageCopier(copy).Run(type);
+  const std::optional<Kind> kind = KindOfType(type);
+  if (!kind.has_value()) return KeyHasChanged();
+  if (kind == Kind::kJson) return absl::InvalidArgumentError("it is too large for the target");
+  return PageCopier(copy).Run(*kind);
 }
 
 }  // namespace kindred

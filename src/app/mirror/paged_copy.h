@@ -1,6 +1,6 @@
-// Copies one value in pages, with ordinary commands, so that neither server is held up and any size
-// fits. It is built under a scratch name, and replaces the key in one step. A value that changes
-// meanwhile may get pages of different moments, until its next copy. One thread.
+// Copies one value of any size from page to page (follow/page_reader.h, import/part_writer.h). It
+// is built under a scratch name, and replaces the key in one step. A value that changes meanwhile
+// may get pages of different moments, until its next copy. One thread.
 #ifndef KINDRED_MIRROR_PAGED_COPY_H_
 #define KINDRED_MIRROR_PAGED_COPY_H_
 

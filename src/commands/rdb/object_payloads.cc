@@ -10,10 +10,10 @@
 namespace kindred {
 namespace {
 
-// The nodes, the size, three ids, and the entries added.
-constexpr size_t kEmptyStreamZeros = 9;
+// The nodes, the size, and three ids.
+constexpr size_t kEmptyStreamZeros = 8;
 
-void WriteGroupWithActiveTimes(const DumpedGroup& group, RdbWriter& out) {
+void WriteDumpedGroup(const DumpedGroup& group, RdbType type, RdbWriter& out) {
   out.String(group.name);
   out.Length(group.position.last_delivered_id.ms);
   out.Length(group.position.last_delivered_id.sequence);
@@ -31,10 +31,11 @@ void WriteGroupWithActiveTimes(const DumpedGroup& group, RdbWriter& out) {
   for (size_t i = 0; i < ids.size(); ++i) {
     out.String(group.consumers[i].name);
     out.Fixed64(group.consumers[i].seen_ms);
-    out.Fixed64(group.consumers[i].active_ms.value_or(UINT64_MAX));
+    if (type == RdbType::kStream5) out.Fixed64(group.consumers[i].active_ms.value_or(UINT64_MAX));
     out.Length(ids[i].size() / kRawStreamIdBytes);
     out.Raw(ids[i]);
   }
+  if (type == RdbType::kStream5) WriteReleasedIds(group.pending, out);
 }
 
 }  // namespace
@@ -51,6 +52,19 @@ std::string ExpiringHashPayload(const std::vector<DumpedField>& fields) {
     out.String(field.value);
   }
   return WithPayloadFooter(std::move(object));
+}
+
+std::string ValkeyHashPayload(const std::vector<DumpedField>& fields) {
+  std::string object;
+  RdbWriter out(&object);
+  out.Type(RdbType::kValkeyHash);
+  out.Length(fields.size());
+  for (const DumpedField& field : fields) {
+    out.String(field.name);
+    out.String(field.value);
+    out.Fixed64(field.expires_ms == kNever ? UINT64_MAX : field.expires_ms);
+  }
+  return WithPayloadFooter(std::move(object), kRdbVersionOfValkey9);
 }
 
 std::string UnorderedPayload(const RdbObject& value) {
@@ -74,17 +88,15 @@ std::string UnorderedPayload(const RdbObject& value) {
   return WithPayloadFooter(std::move(object));
 }
 
-std::string EmptyStreamPayload(const RdbObject& last_part) {
+std::string EmptyStreamPayload(const RdbObject& stream, RdbType type) {
   std::string object;
   RdbWriter out(&object);
-  out.Type(RdbType::kStream5);
+  out.Type(type);
   out.Raw(std::string(kEmptyStreamZeros, '\0'));
-  out.Length(last_part.groups.size());
-  for (const DumpedGroup& group : last_part.groups) {
-    WriteGroupWithActiveTimes(group, out);
-    WriteReleasedIds(group.pending, out);
-  }
-  WriteProducers(last_part.idempotence, last_part.producers, out);
+  out.Length(stream.counters.entries_added);
+  out.Length(stream.groups.size());
+  for (const DumpedGroup& group : stream.groups) WriteDumpedGroup(group, type, out);
+  if (type == RdbType::kStream5) WriteProducers(stream.idempotence, stream.producers, out);
   return WithPayloadFooter(std::move(object));
 }
 

@@ -1,4 +1,4 @@
-// Payloads for RESTORE of the values that an import cannot pass on as they stood in their file.
+// Payloads for RESTORE of the values that an import or an export cannot pass on as they are.
 // rdb/object_parser.h and rdb/stream_parser.h have the formats. Pure functions.
 #ifndef KINDRED_RDB_OBJECT_PAYLOADS_H_
 #define KINDRED_RDB_OBJECT_PAYLOADS_H_
@@ -12,10 +12,13 @@
 namespace kindred {
 
 std::string ExpiringHashPayload(const std::vector<DumpedField>& fields);
+// The same in the encoding of Valkey 9.
+std::string ValkeyHashPayload(const std::vector<DumpedField>& fields);
 // Of a set, hash or sorted set.
 std::string UnorderedPayload(const RdbObject& value);
-// A stream that has never had an entry, so that any can be added.
-std::string EmptyStreamPayload(const RdbObject& last_part);
+// A stream with its groups, but without entries or a last id, so that any entry can be added.
+// REQUIRES: `type` is kStream5; or kStream2, and no pending entry is released
+std::string EmptyStreamPayload(const RdbObject& stream, RdbType type);
 
 // Two parts of a stream that rdb/object_writer.h shares. The first skips what is not released.
 void WriteReleasedIds(std::vector<PendingEntry> entries, RdbWriter& out);
