@@ -1,6 +1,5 @@
 #include "backup/backup_commands.h"
 
-#include <chrono>
 #include <cstdio>
 #include <filesystem>
 #include <optional>
@@ -18,8 +17,8 @@
 #include "fmt/format.h"
 #include "s3/s3_folder.h"
 #include "tools/interrupt.h"
-#include "tools/progress.h"
 #include "tools/rate_limiter.h"
+#include "tools/reporter.h"
 
 namespace kindred {
 namespace {
@@ -56,13 +55,13 @@ class BackupCommand {
     control_.bytes_per_s = options.bytes_per_s;
     control_.on_progress = [this](auto... progress) { return ShowProgress(progress...); };
     control_.on_bytes = [this](uint64_t bytes) { bytes_ = bytes; };
-    control_.on_warning = [this](std::string_view sentence) { Warn(sentence); };
+    control_.on_warning = [this](std::string_view sentence) { reporter_.Warn(sentence); };
   }
 
   int ExitCode(const absl::Status& status) {
     if (status.ok()) return 0;
-    Warn(IsInterrupted() ? "interrupted; the same command starts it again"
-                         : std::string(status.message()));
+    reporter_.Warn(IsInterrupted() ? "interrupted; the same command starts it again"
+                                   : std::string(status.message()));
     return IsInterrupted() ? InterruptedExitCode() : 1;
   }
 
@@ -80,12 +79,12 @@ class BackupCommand {
         folder->Add({.connect = ToAnyNode(), .with_users = true, .is_partial = options_.is_partial},
                     ChainMax(), nodes_.AskForIdentity(), options_.takes_over);
     if (!backup.ok()) return WithHint(backup.status());
-    Say(DescribeBackup(*backup));
+    reporter_.Say(DescribeBackup(*backup));
     if (options_.is_partial) return options_.verifies ? Verify(*folder).status : ReadLatest();
     Verdict verdict = options_.verifies ? Verify(*folder) : Verdict{.is_latest_good = true};
     if (!verdict.is_latest_good) return verdict.status;
     if (!nodes_.Report("DONE", std::to_string(backup->time_ms / 1000)))
-      Warn("no node has recorded the time of this backup for its metrics");
+      reporter_.Warn("no node has recorded the time of this backup for its metrics");
     if (options_.keep != 0) verdict.status.Update(Prune(*folder));
     return verdict.status;
   }
@@ -126,18 +125,16 @@ class BackupCommand {
     const auto written = ExportTo(**file);
     if (absl::Status status = written.ok() ? (*file)->Commit() : written.status(); !status.ok())
       return WithHint(status);
-    for (const std::string& gap : written->Gaps()) Warn(gap);
-    Say(fmt::format("exported {} {} to {}: {} bytes, for Redis {} and later", written->keys,
-                    written->keys == 1 ? "key" : "keys", options_.path, written->bytes,
-                    OldestRedisFor(written->version)));
+    for (const std::string& gap : written->Gaps()) reporter_.Warn(gap);
+    reporter_.Say(fmt::format("exported {} {} to {}: {} bytes, for Redis {} and later",
+                              written->keys, written->keys == 1 ? "key" : "keys", options_.path,
+                              written->bytes, OldestRedisFor(written->version)));
     if (const std::string omitted = written->Omitted(); !omitted.empty())
-      Warn("the file does not hold " + omitted);
+      reporter_.Warn("the file does not hold " + omitted);
     return absl::OkStatus();
   }
 
  private:
-  using Clock = std::chrono::steady_clock;
-
   struct Verdict {
     absl::Status status = {};  // of all backups
     bool is_latest_good = false;
@@ -164,7 +161,8 @@ class BackupCommand {
                                            std::string(removed.status().message())};
     }
     if (*removed > 0)
-      Say(fmt::format("removed {} older {}", *removed, *removed == 1 ? "backup" : "backups"));
+      reporter_.Say(
+          fmt::format("removed {} older {}", *removed, *removed == 1 ? "backup" : "backups"));
     return absl::OkStatus();
   }
 
@@ -172,7 +170,7 @@ class BackupCommand {
                           const std::string& latest_name) {
     const auto record = [&] {
       if (!nodes_.Report("RESTORED", latest_name))
-        Warn(
+        reporter_.Warn(
             "no node has recorded this restore, so the next backup to that place may need "
             "--take-over");
     };
@@ -181,8 +179,9 @@ class BackupCommand {
                                options_.replaces_users, record};
     const auto restored = RestoreBackup(files, backup.name(), target, control_);
     if (!restored.ok()) return restored.status();
-    Say(fmt::format("restored backup {}: {}", backup.number, LoadedText(restored->loaded)));
-    for (const std::string& sentence : restored->about_users) Say(sentence);
+    reporter_.Say(
+        fmt::format("restored backup {}: {}", backup.number, LoadedText(restored->loaded)));
+    for (const std::string& sentence : restored->about_users) reporter_.Say(sentence);
     if (restored->loaded.skipped_indexes == 0) return absl::OkStatus();
     return absl::FailedPreconditionError("the keys are restored, but not all search indexes");
   }
@@ -192,8 +191,9 @@ class BackupCommand {
         files, options_.selection, options_.replaces_keys,
         [this] { return nodes_.ConnectToNamed(kRenameReplyMs); }, control_);
     if (!keys.ok()) return keys.status();
-    Say(fmt::format("restored from backup {}: {} {} written, {} kept, {} expired", backup.number,
-                    keys->written, keys->written == 1 ? "key" : "keys", keys->kept, keys->expired));
+    reporter_.Say(fmt::format("restored from backup {}: {} {} written, {} kept, {} expired",
+                              backup.number, keys->written, keys->written == 1 ? "key" : "keys",
+                              keys->kept, keys->expired));
     if (keys->written + keys->kept + keys->expired > 0) return absl::OkStatus();
     return absl::NotFoundError(
         "this backup has no such key; --backup NUMBER chooses an earlier one");
@@ -238,7 +238,7 @@ class BackupCommand {
   absl::Status ReadLatest() {
     const auto read = ExportBackup(options_.path, {RdbVersion::kRedis88},
                                    [](std::string_view) { return absl::OkStatus(); });
-    for (const std::string& gap : read.value_or(ExportSummary()).Gaps()) Warn(gap);
+    for (const std::string& gap : read.value_or(ExportSummary()).Gaps()) reporter_.Warn(gap);
     return read.status();
   }
 
@@ -262,10 +262,10 @@ class BackupCommand {
       if (status.ok() && number == numbers->back()) status = ReadLatest();
       if (absl::IsCancelled(status)) return {status};
       if (status.ok()) {
-        Say("verified " + DescribeBackup(chain->back()));
+        reporter_.Say("verified " + DescribeBackup(chain->back()));
       } else {
         unusable.insert(number);
-        Warn(fmt::format("backup {}: {}", number, std::string(status.message())));
+        reporter_.Warn(fmt::format("backup {}: {}", number, std::string(status.message())));
       }
     }
     if (unusable.empty()) return {.is_latest_good = true};
@@ -282,40 +282,23 @@ class BackupCommand {
     constexpr const char* kNotes[] = {"checking a file", "copying the snapshot",
                                       "choosing the version", "converting keys"};
     if (IsInterrupted()) return absl::CancelledError();
-    const Clock::time_point now = Clock::now();
-    if (stage != stage_ || done < done_) begun_ = now;
+    if (stage != stage_ || done < done_) reporter_.BeginStep();
     if (stage != stage_) bytes_ = 0;
     if (stage == JobControl::Stage::kChecksums) bytes_ = done;
     stage_ = stage;
     done_ = done;
-    if (now < next_shown_) return absl::OkStatus();
-    next_shown_ = now + std::chrono::milliseconds(100);
-    line_.Show({static_cast<int64_t>(done), static_cast<int64_t>(all),
-                std::chrono::round<std::chrono::seconds>(now - begun_).count(),
-                kNotes[static_cast<size_t>(stage)], static_cast<int64_t>(bytes_)});
+    reporter_.ShowProgress(done, all, kNotes[static_cast<size_t>(stage)], bytes_);
     return absl::OkStatus();
-  }
-
-  void Say(std::string_view text) {
-    line_.Clear();
-    fmt::print("{}\n", text);
-    std::fflush(stdout);
-  }
-
-  void Warn(std::string_view sentence) {
-    line_.Clear();
-    fmt::print(stderr, "kindred: {}\n", sentence);
   }
 
   const BackupOptions& options_;
   BackupNodes nodes_;
   JobControl control_;
 
-  ProgressLine line_;
+  Reporter reporter_;
   std::optional<JobControl::Stage> stage_;
   uint64_t done_ = 0;
   uint64_t bytes_ = 0;
-  Clock::time_point begun_, next_shown_;
 };
 
 }  // namespace

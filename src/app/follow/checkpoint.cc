@@ -1,5 +1,6 @@
 #include "follow/checkpoint.h"
 
+#include <chrono>
 #include <random>
 #include <utility>
 
@@ -12,6 +13,8 @@ namespace kindred {
 namespace {
 
 constexpr size_t kRejectedBytesShown = 100;
+constexpr std::chrono::seconds kCommitRetryFor(60);
+constexpr std::chrono::milliseconds kCommitRetryPause(200);
 
 std::string RandomWriterName() {
   std::random_device random;
@@ -82,16 +85,19 @@ absl::Status CheckpointWriter::Commit(std::vector<CommandWords> commands,
 }
 
 absl::Status CheckpointWriter::Retry(const std::function<absl::Status()>& attempt) {
-  return RetryWhileUnavailable(is_cancelled_, [&] {
+  const auto end = std::chrono::steady_clock::now() + kCommitRetryFor;
+  for (; !is_cancelled_(); SleepUnlessCancelled(kCommitRetryPause, is_cancelled_)) {
+    absl::Status status;
     if (!client_) {
       auto client = connect_();
-      if (!client.ok()) return client.status();
-      client_ = *std::move(client);
+      status = client.status();
+      if (client.ok()) client_ = *std::move(client);
     }
-    absl::Status status = attempt();
+    if (status.ok()) status = attempt();
     if (!status.ok()) client_.reset();
-    return status;
-  });
+    if (!absl::IsUnavailable(status) || std::chrono::steady_clock::now() > end) return status;
+  }
+  return absl::CancelledError("interrupted");
 }
 
 absl::StatusOr<std::string> CheckpointWriter::Watch() {

@@ -37,6 +37,7 @@ class CheckpointWriter {
   absl::Status Invalidate() { return Commit({}, {}); }
 
  private:
+  // Repeats `attempt` on a new connection while it is Unavailable, for up to a minute.
   absl::Status Retry(const std::function<absl::Status()>& attempt);
   // Reads the checkpoint, and opens a transaction that depends on it.
   absl::StatusOr<std::string> Watch();

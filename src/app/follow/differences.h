@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "follow/fingerprint.h"
-#include "follow/reporter.h"
 #include "tools/rate_limiter.h"
+#include "tools/reporter.h"
 
 namespace kindred {
 

@@ -9,8 +9,6 @@
 namespace kindred {
 namespace {
 
-constexpr std::chrono::seconds kRetryTimeMax(60);
-constexpr std::chrono::milliseconds kRetryPause(200);
 constexpr std::chrono::milliseconds kCancelCheckEvery(20);
 constexpr size_t kErrorBytesShown = 300;
 
@@ -66,17 +64,6 @@ bool SleepUnlessCancelled(std::chrono::milliseconds time, const IsCancelled& is_
   while (!is_cancelled() && std::chrono::steady_clock::now() < end)
     std::this_thread::sleep_for(kCancelCheckEvery);
   return !is_cancelled();
-}
-
-absl::Status RetryWhileUnavailable(const IsCancelled& is_cancelled,
-                                   const std::function<absl::Status()>& attempt) {
-  const auto end = std::chrono::steady_clock::now() + kRetryTimeMax;
-  while (!is_cancelled()) {
-    absl::Status status = attempt();
-    if (!absl::IsUnavailable(status) || std::chrono::steady_clock::now() > end) return status;
-    SleepUnlessCancelled(kRetryPause, is_cancelled);
-  }
-  return absl::CancelledError("interrupted");
 }
 
 std::vector<CommandWords> ForEachKey(const CommandWords& command,

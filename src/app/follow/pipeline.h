@@ -42,10 +42,6 @@ absl::StatusOr<RedisClient::Reply> SetUpKindredConnection(RedisClient& client,
 // False if it was cancelled.
 bool SleepUnlessCancelled(std::chrono::milliseconds time, const IsCancelled& is_cancelled);
 
-// Repeats `attempt` while it is Unavailable, for up to a minute.
-absl::Status RetryWhileUnavailable(const IsCancelled& is_cancelled,
-                                   const std::function<absl::Status()>& attempt);
-
 inline constexpr auto kPatient = RetryingClient::RetryPolicy::kPatient;
 
 // The command once for each key, with that as its last word.

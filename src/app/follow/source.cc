@@ -28,10 +28,7 @@ HostAndPort AddressIn(const redisReply& node, const HostAndPort& asked) {
 
 void ReadMasterInfo(std::string_view info, SourceMaster* master) {
   master->offset = NumberOf(info, "master_repl_offset");
-  for (const auto& [db, keys] : KeysByDatabase(info)) {
-    master->keys += keys;
-    master->databases.push_back(db);
-  }
+  for (const auto& [db, keys] : KeysByDatabase(info)) master->keys += keys;
   master->is_in_cluster = NumberOf(info, "cluster_enabled") != 0;
   master->run_id = FieldOf(info, "run_id");
   master->is_replica = !FieldOf(info, "master_link_status").empty();

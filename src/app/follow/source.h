@@ -26,8 +26,7 @@ struct SourceMaster {
   SlotSet slots;
   std::optional<int64_t> offset = {};  // none: it does not answer
   int64_t keys = 0;
-  std::vector<int64_t> databases = {};  // that have keys
-  bool is_migrating = false;            // a slot, to or from another master
+  bool is_migrating = false;  // a slot, to or from another master
   bool is_in_cluster = false;
   std::string run_id = {};
   std::vector<std::string> ids = {};  // a master's run id, and replication ids; else its address

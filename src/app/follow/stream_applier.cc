@@ -24,8 +24,7 @@ constexpr size_t kStreamBatchCommands = 500;
 constexpr int64_t kStreamBatchBytes = int64_t{1} << 20;
 // A transaction of the source is split when it is so many times as large as a batch.
 constexpr int kBatchesInTransactionMax = 4;
-constexpr uint64_t kRunOnceMsMax = 3'600'000;  // beyond that a full copy is made
-constexpr int kRunOncePollMs = 100;
+constexpr int kRunOnceMsMax = 3'600'000;  // beyond that a full copy is made
 
 bool IsOneOf(std::string_view name, std::initializer_list<std::string_view> names) {
   return std::ranges::find(names, name) != names.end();
@@ -186,11 +185,10 @@ absl::Status StreamApplier::RunOnce(const CommandWords& select, const CommandWor
   RedisClient::Format(command, &request);
   if (!client->AskText(select).ok() || !client->Send(request).ok())
     return AskForFullCopy(command[0]);
-  const uint64_t deadline_ms = SteadyTimeMs() + kRunOnceMsMax;
-  while (!client->WaitForInput(kRunOncePollMs).value_or(true) && SteadyTimeMs() < deadline_ms) {
-    if (shard_.settings().is_cancelled()) return absl::CancelledError("interrupted");
-  }
+  client->set_timeout_ms(kRunOnceMsMax);
+  client->set_is_cancelled(shard_.settings().is_cancelled);
   const auto reply = client->Receive();
+  if (!reply.ok() && shard_.settings().is_cancelled()) return absl::CancelledError("interrupted");
   absl::Status status = reply.ok() ? ErrorFrom(client->name(), **reply) : reply.status();
   if (status.ok()) return status;
   shard_.Note(std::string(status.message()));

@@ -215,8 +215,8 @@ void Supervisor::ShowCopy() {
     all += its_keys;
     keys += status.keys;
   }
-  reporter_.ShowProgress(static_cast<int64_t>(done * kUnitsPerKey),
-                         static_cast<int64_t>(all * kUnitsPerKey),
+  reporter_.ShowProgress(static_cast<uint64_t>(done * kUnitsPerKey),
+                         static_cast<uint64_t>(all * kUnitsPerKey),
                          fmt::format("{} keys copied", keys));
 }
 

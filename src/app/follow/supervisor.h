@@ -14,9 +14,9 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "follow/reporter.h"
 #include "follow/shard.h"
 #include "follow/source.h"
+#include "tools/reporter.h"
 
 namespace kindred {
 

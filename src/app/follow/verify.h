@@ -5,9 +5,9 @@
 // the functions. It changes nothing. The main thread.
 
 #include "absl/status/status.h"
-#include "follow/reporter.h"
 #include "follow/shard.h"
 #include "follow/source.h"
+#include "tools/reporter.h"
 
 namespace kindred {
 

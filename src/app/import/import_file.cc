@@ -1,44 +1,16 @@
 #include "import/import_file.h"
 
+#include <utility>
+
 #include "fmt/format.h"
 #include "import/load.h"
-#include "system/wall_clock.h"
 #include "tools/interrupt.h"
-#include "tools/progress.h"
+#include "tools/reporter.h"
 
 namespace kindred {
 namespace {
 
 constexpr int kFileImportTimeoutMs = 30'000;
-constexpr uint64_t kRedrawEveryMs = 100;
-
-// The time left is that of the current step.
-class LoadProgress {
- public:
-  void Show(const LoadSummary& summary) {
-    const uint64_t now_ms = SteadyTimeMs();
-    if (std::exchange(step_, summary.step) != summary.step) began_ms_ = now_ms;
-    if (now_ms < shown_ms_ + kRedrawEveryMs) return;
-    shown_ms_ = now_ms;
-    line_.Show({static_cast<int64_t>(summary.bytes), static_cast<int64_t>(summary.total_bytes),
-                static_cast<int64_t>((now_ms - began_ms_ + 500) / 1000),
-                step_.empty() ? LoadedText(summary) : std::string(step_),
-                step_.empty() ? static_cast<int64_t>(summary.bytes) : 0});
-  }
-
-  void Warn(std::string_view sentence) {
-    line_.Clear();
-    fmt::print(stderr, "kindred: {}\n", sentence);
-  }
-
-  void Clear() { line_.Clear(); }
-
- private:
-  ProgressLine line_;
-  std::string_view step_;
-  uint64_t began_ms_ = SteadyTimeMs();
-  uint64_t shown_ms_ = 0;
-};
 
 // The cluster port has one database, and scans only a part of it.
 absl::StatusOr<RedisClient> ConnectToStandalonePort(const HostAndPort& address,
@@ -70,16 +42,22 @@ absl::StatusOr<LoadSummary> ImportFile(const ImportOptions& options, const TlsOp
         "the target has an unfinished import with --follow, which could delete these keys; end it "
         "with --finish first");
   }
-  LoadProgress progress;
+  Reporter reporter;
+  std::string_view step;
   LoadOptions load;
   load.skip_unknown = options.skip_unknown;
   load.may_suspend_other_keys = options.suspend_expiry;
   load.bytes_per_s = options.bytes_per_s;
   load.is_cancelled = IsInterrupted;
-  load.on_progress = [&](const LoadSummary& summary) { progress.Show(summary); };
-  load.on_warning = [&](std::string_view sentence) { progress.Warn(sentence); };
+  load.on_progress = [&](const LoadSummary& summary) {
+    if (std::exchange(step, summary.step) != summary.step) reporter.BeginStep();
+    reporter.ShowProgress(summary.bytes, summary.total_bytes,
+                          step.empty() ? LoadedText(summary) : std::string(step),
+                          step.empty() ? summary.bytes : 0);
+  };
+  load.on_warning = [&](std::string_view sentence) { reporter.Warn(sentence); };
   auto summary = LoadPath(options.source, target, load);
-  progress.Clear();
+  reporter.Clear();
   if (!summary.ok()) return summary;
   if (absl::Status whole = CheckNoIndexIsSkipped(load, *summary); !whole.ok()) return whole;
   return summary;

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <thread>
 
-#include "follow/reporter.h"
+#include "tools/reporter.h"
 
 namespace kindred {
 

@@ -112,10 +112,9 @@ absl::StatusOr<int> Force(RedisClient& client, const RecoveryFacts& facts,
 
 absl::StatusOr<int> Recover(const RecoverOptions& options, const ConnectionOptions& connection) {
   const auto address = ParseHostAndPort(options.address);
-  auto client = address.ok() ? connection.Open(*address, kRecoverTimeoutMs) : address.status();
-  // If it wants a password this is refused with a hint.
-  const auto greeting = client.ok() ? client->AskText({"PING"}) : client.status();
-  if (!greeting.ok()) return greeting.status();
+  auto client =
+      address.ok() ? connection.Greet(options.address, kRecoverTimeoutMs) : address.status();
+  if (!client.ok()) return client.status();
   if (options.keeps_old) {
     if (absl::Status status = KeepOld(*client); !status.ok()) return status;
     return 0;

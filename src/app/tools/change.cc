@@ -19,15 +19,6 @@ constexpr int kChangeTimeoutMs = 15'000;  // the nodes have to agree on it
 constexpr std::chrono::milliseconds kChangeAskEvery(200);
 constexpr int kTriesMax = 50;
 
-std::string ErrorOf(const std::string& name, const redisReply& reply) {
-  const std::string_view error = StringIn(reply), code = "ERR ";
-  if (error.starts_with("ERR unknown")) {
-    return name + " is not a Kindred server, or is too old for this command";
-  }
-  return fmt::format("{} answers: {}", name,
-                     error.substr(error.starts_with(code) ? code.size() : 0));
-}
-
 template <typename Reply>
 bool IsToBeTriedAgain(const Reply& reply) {
   return reply.ok() && (*reply)->type == REDIS_REPLY_ERROR &&
@@ -111,27 +102,30 @@ void TellGiveUp(const std::string& node, bool only_plans) {
 
 }  // namespace
 
+std::string RefusalText(const RedisClient& client, const redisReply& reply) {
+  const std::string_view error = StringIn(reply), code = "ERR ";
+  if (error.starts_with("ERR unknown"))
+    return client.name() + " is not a Kindred server, or is too old for this command";
+  return fmt::format("{} answers: {}", client.name(),
+                     error.substr(error.starts_with(code) ? code.size() : 0));
+}
+
 absl::StatusOr<RedisClient::Reply> AskForChange(RedisClient& client,
                                                 const std::vector<std::string>& command) {
   auto reply = client.Ask(command);
   for (int tries = 0; tries < kTriesMax && IsToBeTriedAgain(reply) && !IsInterrupted(); ++tries) {
-    if (tries == 0)
-      fmt::print(stderr, "kindred: retrying, as {}\n", ErrorOf(client.name(), **reply));
+    if (tries == 0) fmt::print(stderr, "kindred: retrying, as {}\n", RefusalText(client, **reply));
     std::this_thread::sleep_for(kChangeAskEvery);
     reply = client.Ask(command);
   }
   if (!reply.ok() || (*reply)->type != REDIS_REPLY_ERROR) return reply;
-  return absl::FailedPreconditionError(ErrorOf(client.name(), **reply));
+  return absl::FailedPreconditionError(RefusalText(client, **reply));
 }
 
 int RunFinalize(const std::string& address, const ConnectionOptions& connection) {
   std::signal(SIGPIPE, SIG_IGN);  // a node that hangs up is an error, which is told
-  const auto where = ParseHostAndPort(address);
-  if (!where.ok()) return ReportFailure(where.status());
-  auto client = connection.Open(*where, kChangeTimeoutMs);
+  auto client = connection.Greet(address, kChangeTimeoutMs);
   if (!client.ok()) return ReportFailure(client.status());
-  if (const auto greeting = client->AskText({"PING"}); !greeting.ok())
-    return ReportFailure(greeting.status());
   const auto reply = AskForChange(*client, {"KINDRED", "FINALIZE"});
   if (!reply.ok()) return ReportFailure(reply.status());
   fmt::print("the upgrade is finalized; no node can go back to the previous release\n");
@@ -142,14 +136,8 @@ int RunChange(const std::string& address, const std::vector<std::string>& words,
               const ConnectionOptions& connection) {
   HeedInterrupts();
   const auto where = ParseHostAndPort(address);
-  if (!where.ok()) return ReportFailure(where.status());
-  const std::string name = fmt::format("{}:{}", where->host, where->port);
-  auto client = connection.Open(*where, kChangeTimeoutMs);
+  auto client = where.ok() ? connection.Greet(address, kChangeTimeoutMs) : where.status();
   if (!client.ok()) return ReportFailure(client.status());
-  // If it wants a password this is refused with a hint.
-  if (const auto greeting = client->AskText({"PING"}); !greeting.ok()) {
-    return ReportFailure(greeting.status());
-  }
   if (words.front() == "give-up" && IsGivenUp(*client, words[1])) {
     fmt::print("node {} has been given up already\n", words[1]);
     return 0;
@@ -173,7 +161,8 @@ int RunChange(const std::string& address, const std::vector<std::string>& words,
     fmt::print("cancelled; the cluster is as it was before the change\n");
     return 0;
   }
-  fmt::print("accepted; data is moving, and `kindred status {}` shows the progress\n", name);
+  fmt::print("accepted; data is moving, and `kindred status {}` shows the progress\n",
+             client->name());
   TellLeftOut(plan);
   std::fflush(stdout);
   const int code = AwaitMoves(*where, connection, /*may_leave=*/true, [&] {

@@ -22,6 +22,9 @@ int RunFinalize(const std::string& address, const ConnectionOptions& connection)
 absl::StatusOr<RedisClient::Reply> AskForChange(RedisClient& client,
                                                 const std::vector<std::string>& command);
 
+// The sentence for an error reply to a KINDRED command.
+std::string RefusalText(const RedisClient& client, const redisReply& reply);
+
 }  // namespace kindred
 
 #endif  // KINDRED_TOOLS_CHANGE_H_

@@ -255,6 +255,15 @@ absl::StatusOr<std::string> RedisClient::AskText(const std::vector<std::string>&
   return absl::FailedPreconditionError(fmt::format("{} answers: {}{}", name_, text, HintFor(text)));
 }
 
+absl::StatusOr<RedisClient> ConnectionOptions::Greet(std::string_view address,
+                                                     int timeout_ms) const {
+  const auto where = ParseHostAndPort(address);
+  auto client = where.ok() ? Open(*where, timeout_ms) : where.status();
+  const auto greeting = client.ok() ? client->AskText({"PING"}) : client.status();
+  if (!greeting.ok()) return greeting.status();
+  return client;
+}
+
 std::string FieldOf(std::string_view text, std::string_view name) {
   while (!text.empty()) {
     const size_t end = text.find('\n');

@@ -128,6 +128,8 @@ struct ConnectionOptions {
   absl::StatusOr<RedisClient> Open(const HostAndPort& address, int timeout_ms) const {
     return RedisClient::Connect(address, timeout_ms, tls, LoginOf(user));
   }
+  // To the HOST:PORT that the user has typed. A node that wants a password is an error with a hint.
+  absl::StatusOr<RedisClient> Greet(std::string_view address, int timeout_ms) const;
 };
 
 // The value of "name:value" in a text of such lines; empty if there is none.

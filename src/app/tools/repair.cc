@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "fmt/format.h"
+#include "tools/change.h"
 #include "tools/interrupt.h"
 #include "tools/progress.h"
 #include "tools/redis_client.h"
@@ -47,21 +48,11 @@ Report ReportOf(const redisReply& fields) {
   return report;
 }
 
-// `name` is the node, as the user has called it.
-absl::StatusOr<Report> Ask(RedisClient& client, const std::string& name,
-                           const std::vector<std::string>& command) {
+absl::StatusOr<Report> Ask(RedisClient& client, const std::vector<std::string>& command) {
   const auto reply = client.Ask(command);
   if (!reply.ok()) return reply.status();
-  const redisReply& it = **reply;
-  if (it.type != REDIS_REPLY_ERROR) return ReportOf(it);
-  const std::string_view error = StringIn(it);
-  if (error.starts_with("ERR unknown command")) {
-    return absl::UnavailableError(name +
-                                  " is not a Kindred server, or is too old for this command");
-  }
-  const std::string_view kCode = "ERR ";
-  return absl::UnavailableError(fmt::format(
-      "{} answers: {}", name, error.substr(error.starts_with(kCode) ? kCode.size() : 0)));
+  if ((*reply)->type != REDIS_REPLY_ERROR) return ReportOf(**reply);
+  return absl::UnavailableError(RefusalText(client, **reply));
 }
 
 // `to_scrub`: the most that was left of that.
@@ -123,7 +114,7 @@ int WatchRepair(RedisClient& client, const std::string& name, Report report) {
     line.Show(ProgressOf(report, to_scrub, begun));
     std::this_thread::sleep_for(kRepairAskEvery);
     const auto next = IsInterrupted() ? absl::StatusOr<Report>(report)
-                                      : Ask(client, name, {"KINDRED", "REPAIR", "STATUS"});
+                                      : Ask(client, {"KINDRED", "REPAIR", "STATUS"});
     if (IsInterrupted()) {
       line.Clear();
       fmt::print("{} continues in the background; the same command shows the progress\n", name);
@@ -145,18 +136,12 @@ int WatchRepair(RedisClient& client, const std::string& name, Report report) {
 
 int RunRepair(const std::string& address, bool is_deep, const ConnectionOptions& connection) {
   HeedInterrupts();
-  const auto where = ParseHostAndPort(address);
-  if (!where.ok()) return ReportFailure(where.status());
-  const std::string name = fmt::format("{}:{}", where->host, where->port);
-  auto client = connection.Open(*where, kRepairTimeoutMs);
+  auto client = connection.Greet(address, kRepairTimeoutMs);
   if (!client.ok()) return ReportFailure(client.status());
-  // If it wants a password this is refused with a hint.
-  if (const auto greeting = client->AskText({"PING"}); !greeting.ok()) {
-    return ReportFailure(greeting.status());
-  }
+  const std::string& name = client->name();
   std::vector<std::string> command = {"KINDRED", "REPAIR"};
   if (is_deep) command.emplace_back("DEEP");
-  const auto report = Ask(*client, name, command);
+  const auto report = Ask(*client, command);
   if (report.ok() && is_deep && report->deep == 0) {
     return ReportFailure(absl::UnavailableError(
         name + " is running a repair without --deep; run this again when that has ended"));

@@ -1,4 +1,4 @@
-#include "follow/reporter.h"
+#include "tools/reporter.h"
 
 #include <unistd.h>
 
@@ -12,10 +12,11 @@ namespace kindred {
 namespace {
 
 constexpr uint64_t kStateLineEveryMs = 1000;
+constexpr uint64_t kRedrawEveryMs = 100;
 
 }  // namespace
 
-Reporter::Reporter() : is_terminal_(isatty(STDOUT_FILENO) != 0) {}
+Reporter::Reporter() : is_terminal_(isatty(STDOUT_FILENO) != 0), step_began_ms_(SteadyTimeMs()) {}
 
 // Unlike fmt::print, fputs does not throw when the output is closed, as Ctrl-C does to a pipe.
 void Reporter::Say(std::string_view line) {
@@ -24,11 +25,20 @@ void Reporter::Say(std::string_view line) {
   std::fflush(stdout);
 }
 
+void Reporter::Warn(std::string_view sentence) {
+  Clear();
+  std::fputs(fmt::format("kindred: {}\n", sentence).c_str(), stderr);
+}
+
 void Reporter::BeginStep() { step_began_ms_ = SteadyTimeMs(); }
 
-void Reporter::ShowProgress(int64_t done, int64_t all, std::string note) {
-  const auto took_s = static_cast<int64_t>((SteadyTimeMs() - step_began_ms_) / 1000);
-  if (took_s > 0) progress_.Show({done, all, took_s, std::move(note)});
+void Reporter::ShowProgress(uint64_t done, uint64_t all, std::string note, uint64_t bytes) {
+  const uint64_t now_ms = SteadyTimeMs();
+  if (now_ms < progress_shown_ms_ + kRedrawEveryMs) return;
+  progress_shown_ms_ = now_ms;
+  progress_.Show({static_cast<int64_t>(done), static_cast<int64_t>(all),
+                  static_cast<int64_t>((now_ms - step_began_ms_ + 500) / 1000), std::move(note),
+                  static_cast<int64_t>(bytes)});
 }
 
 void Reporter::ShowState(const std::string& line) {
