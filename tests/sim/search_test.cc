@@ -5,7 +5,6 @@
 #include <iostream>
 #include <string>
 
-#include "index/index_store.h"
 #include "indexing/indexes.h"
 #include "message/search_messages.h"
 #include "tests/sim/operator.h"
@@ -14,7 +13,6 @@
 #include "tests/sim/searches.h"
 #include "tests/sim/seeds.h"
 #include "tests/sim/swarm.h"
-#include "tests/sim/upgraded_cluster.h"
 
 namespace kindred {
 
@@ -144,46 +142,6 @@ TEST(SearchSabotage, RankFetched) {
 }
 TEST(SearchSabotage, FillPages) {
   EXPECT_TRUE(IsCaughtWithin(20, &Rules::fill_pages, SearchAQueue));
-}
-
-bool StoresIndexesIn(search::IndexFormat format, World& world, size_t node) {
-  const std::string border = search::IndexPrefix(search::IndexDefinition().data_id());
-  const bool is_keyed = format == search::IndexFormat::kKeyed;
-  return !world.node(node)
-              .store()
-              .Scan({Column::kSearch, is_keyed ? search::IndexPrefix(0) : border,
-                     is_keyed ? border : kIndexDataEnd})
-              .empty();
-}
-
-// Each seed crashes a node at a later point of the rebuild.
-TEST(Search, StaysRightWhileFinalizeRebuildsTheIndexes) {
-  using enum search::IndexFormat;
-  for (uint64_t seed = 1; seed <= FromEnvironment("SEARCH_SEEDS", QuickOrFull(4, 12)); ++seed) {
-    UpgradedCluster cluster(seed, {});
-    World& world = cluster.world();
-    world.CrashNode(3);
-    Searches searches(world, {});
-    cluster.Wait(1);
-    for (size_t node = 0; node < 3; ++node) {
-      EXPECT_TRUE(StoresIndexesIn(kKeyed, world, node));
-      EXPECT_FALSE(StoresIndexesIn(kNumbered, world, node));
-    }
-    cluster.shared(0).cluster().Finalize();
-    world.RunUntil(world.now_us() + seed * seed * 500 % 100'000);
-    world.CrashNode(0);
-    world.StartNode(0);
-    cluster.Wait(1);
-    EXPECT_EQ(cluster.Finalize(1), "");
-    const size_t answered = searches.answered();
-    cluster.Wait(1.5);
-    EXPECT_GT(searches.answered(), answered + 20);
-    EXPECT_EQ(searches.wrong(), "") << "seed " << seed;
-    for (size_t node = 0; node < 3; ++node) {
-      EXPECT_FALSE(StoresIndexesIn(kKeyed, world, node));
-      EXPECT_TRUE(StoresIndexesIn(kNumbered, world, node));
-    }
-  }
 }
 
 // Servers with an index of 40 documents.

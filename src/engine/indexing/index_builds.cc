@@ -10,9 +10,10 @@ namespace kindred {
 
 namespace {
 
-// Another one makes a node rebuild all indexes, so it also stands for the format of their data.
+// A node that finds another number deletes all index entries, and builds its indexes again.
 constexpr uint8_t kBuildsFormat = 1;
 
+// Whether a query may name the field. It errs towards yes, and ignores escapes.
 bool Mentions(std::string text, std::string name) {
   std::erase(text, '\\');
   std::erase(name, '\\');
@@ -21,19 +22,21 @@ bool Mentions(std::string text, std::string name) {
 
 }  // namespace
 
+// A record key begins with its slot, so the slot tells how far the walk is.
 double IndexBuild::FractionOf(const search::IndexDefinition& index) const {
   if (revision != search::RevisionOfData(index)) return 0;
   return is_done ? 1 : std::min<double>(ByteReader(next).U16(), kSlots - 1) / kSlots;
 }
 
-bool IndexBuild::Answers(const search::IndexDefinition& index,
-                         std::span<const std::string> args) const {
+bool IndexBuild::CanAnswer(const search::IndexDefinition& index,
+                           std::span<const std::string> args) const {
   if (built_fields == 0) return false;
   for (size_t i = built_fields; i < index.fields.size(); ++i) {
     const search::Field& field = index.fields[i];
     const auto names_it = [&](const std::string& arg) {
       return Mentions(arg, field.name) || arg == field.identifier;
     };
+    // A word without a field's name is looked for in all text fields.
     if (field.type == search::FieldType::kText || std::ranges::any_of(args.subspan(2), names_it))
       return false;
   }

@@ -36,7 +36,7 @@ void IndexStep::IndexMarked() {
   for (Key& key : keys_)
     key.result = documents.bytes > kStepBytesMax ? Result::kUnread
                                                  : Read(key.record_key, nullptr, &documents);
-  Update(snapshot_->stored, documents);
+  Update(snapshot_->catalogs.All(), documents);
 }
 
 void IndexStep::IndexStored(const DbIndex& index, const std::string& from, size_t keys_max) {

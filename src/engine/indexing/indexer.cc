@@ -67,7 +67,7 @@ void Indexer::GoOn(const Turn& turn) {
   if (snapshot_ != deps_.indexes.Current()) return FollowDefinitions(turn);
   if (turn.view->sync_state(kSelf).is_catching_up) {
     CountRound();
-    is_loaded_ = std::ranges::none_of(snapshot_->catalogs.All(), [this](const DbIndex& index) {
+    is_loaded_ = std::ranges::none_of(indexes_, [this](const DbIndex& index) {
       return deps_.indexes.vectors().NeedsLoading(*index.definition);
     });
   }
@@ -81,7 +81,7 @@ void Indexer::GoOn(const Turn& turn) {
 // A build begins when this step's batch is durable. So it finds all that was stored without a mark.
 void Indexer::FollowDefinitions(const Turn& turn) {
   snapshot_ = deps_.indexes.Current();
-  indexes_ = snapshot_->stored;
+  indexes_ = snapshot_->catalogs.All();
   deps_.indexes.MarkKeysOf(snapshot_);
   is_built_ = indexes_.empty();
   if (indexes_.empty() && builds_.empty()) return;
@@ -300,7 +300,7 @@ void Indexer::CommitBuilds(Batch batch, const Turn& turn) {
   batch.Put(Column::kSearch, kIndexBuildsKey, EncodeBuilds(builds_));
   const auto publish = [this](const Turn& then) {
     deps_.indexes.set_builds(builds_);
-    is_built_ = std::ranges::all_of(snapshot_->catalogs.All(), [this](const DbIndex& index) {
+    is_built_ = std::ranges::all_of(indexes_, [this](const DbIndex& index) {
       return builds_[index.definition->data_id()].is_done;
     });
     End(then);

@@ -78,7 +78,7 @@ class Indexer {
   std::shared_ptr<const Indexes::Snapshot> snapshot_;  // that it follows; null: none yet
   std::vector<DbIndex> indexes_;                       // of that
   IndexBuilds builds_;                                 // has all of these
-  bool is_built_ = false;                              // all that answer are, durably
+  bool is_built_ = false;                              // all of them are, durably
   bool is_loaded_ = false;                             // their vectors, while the node catches up
 
   bool is_busy_ = false;

@@ -1,8 +1,7 @@
 #include "indexing/indexes.h"
 
-#include <algorithm>
+#include <utility>
 
-#include "base/upgrade.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -41,33 +40,16 @@ Catalogs Indexes::Decode(std::string_view section) const {
   return Catalogs::Decode(section, deps_.flushes.flushed());
 }
 
-Indexes::Snapshot Indexes::WithFormats(Catalogs catalogs, bool may_number) const {
-  const auto was_built = [this](const search::Catalog::Definition& index) {
-    const auto build = builds_.find(index->data_id());
-    return build != builds_.end() && build->second.built_fields > 0;
-  };
-  std::vector<DbIndex> stored;
-  for (const auto& [db, numbered] : catalogs.All()) {
-    if (may_number) stored.push_back({db, numbered});
-    const auto keyed = search::InFormat(numbered, search::IndexFormat::kKeyed);
-    if (may_number && (was_built(numbered) || !was_built(keyed))) continue;
-    stored.push_back({db, keyed});
-    catalogs[db].SetFormat(keyed->id, keyed->format);
-  }
-  return {catalogs, std::move(stored), catalogs.Prefixes(), snapshot_->version + 1};
-}
-
 std::shared_ptr<const Indexes::Snapshot> Indexes::Current() {
   std::lock_guard lock(mutex_);
-  std::pair<uint64_t, bool> inputs = {deps_.roster.generation(),
-                                      deps_.cluster.data_format() >= kFormatOfNumberedIndexes};
-  for (uint8_t db = 0; db < kDatabases; ++db) inputs.first += deps_.flushes.flushed(db);
+  uint64_t inputs = deps_.roster.generation();
+  for (uint8_t db = 0; db < kDatabases; ++db) inputs += deps_.flushes.flushed(db);
   if (std::exchange(inputs_, inputs) == inputs) return snapshot_;
-  Snapshot next = WithFormats(Decode(deps_.roster.snapshot().roster->indexes()), inputs.second);
-  const auto data_id = [](const DbIndex& index) { return index.definition->data_id(); };
-  if (next.catalogs.Encode() != snapshot_->catalogs.Encode() ||
-      !std::ranges::equal(next.stored, snapshot_->stored, {}, data_id, data_id))
-    snapshot_ = std::make_shared<Snapshot>(std::move(next));
+  const Catalogs catalogs = Decode(deps_.roster.snapshot().roster->indexes());
+  if (catalogs.Encode() != snapshot_->catalogs.Encode()) {
+    snapshot_ =
+        std::make_shared<Snapshot>(Snapshot{catalogs, catalogs.Prefixes(), snapshot_->version + 1});
+  }
   return snapshot_;
 }
 
@@ -93,10 +75,6 @@ IndexBuilds Indexes::builds() const {
 
 void Indexes::set_builds(IndexBuilds builds) {
   std::lock_guard lock(mutex_);
-  const auto built = [](const auto& each) {
-    return std::pair(each.first, each.second.built_fields);
-  };
-  if (!std::ranges::equal(builds, builds_, {}, built, built)) inputs_.reset();
   builds_ = std::move(builds);
 }
 

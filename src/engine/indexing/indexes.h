@@ -1,10 +1,7 @@
 // What all loops and workers of a node share of its search indexes: the definitions that are in
 // force, how far each is built, and the vectors in memory (docs/internals/search.md).
 //
-// An index has the keyed format until the cluster has data format 6. Then it gets a *successor* in
-// the numbered format, which is built like any new index, and takes its place when that is durable.
-//
-// Any thread; one lock, under which the roster's and the cluster's may be taken.
+// Any thread; one lock, under which the roster's may be taken.
 #ifndef KINDRED_INDEXING_INDEXES_H_
 #define KINDRED_INDEXING_INDEXES_H_
 
@@ -14,7 +11,6 @@
 #include <mutex>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "command/row.h"
@@ -23,7 +19,6 @@
 #include "request/settings.h"
 #include "results/cursors.h"
 #include "roster/current_roster.h"
-#include "state/cluster_state.h"
 #include "state/flush_watermarks.h"
 #include "state/stripes.h"
 #include "vectors/vector_cache.h"
@@ -39,11 +34,9 @@ class Indexes {
     Stripes& stripes;
     const FlushWatermarks& flushes;
     const CurrentRoster& roster;
-    const ClusterState& cluster;
   };
   struct Snapshot {
-    Catalogs catalogs;            // each index in the format that answers
-    std::vector<DbIndex> stored;  // those, and their successors
+    Catalogs catalogs;
     IndexedPrefixes prefixes;
     uint64_t version = 0;  // grows with each change
   };
@@ -106,7 +99,6 @@ class Indexes {
  private:
   void RestoreMarks(const Topology& topology);
   void RestoreBuilds();
-  Snapshot WithFormats(Catalogs catalogs, bool may_number) const;  // REQUIRES: mutex_
 
   const Deps deps_;
   search::VectorCache vectors_;
@@ -116,8 +108,7 @@ class Indexes {
 
   mutable std::mutex mutex_;
   std::shared_ptr<const Snapshot> snapshot_;  // guarded by mutex_, as all below
-  // The first changes with the roster and with each flush. The second: the format is 6 or more.
-  std::optional<std::pair<uint64_t, bool>> inputs_;
+  std::optional<uint64_t> inputs_;  // of snapshot_; changes with the roster and with each flush
   IndexBuilds builds_;
 };
 

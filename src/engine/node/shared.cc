@@ -42,8 +42,7 @@ Shared::Shared(const Settings& settings, Store& store, const Identity& identity,
                   changes_, generations_, leases_, lease_keeper_, hints_, flushes_.holds(),
                   decisions_, calls_, scripts_, channels_, events_}),
       indexes_(std::make_unique<Indexes>(
-          Indexes::Deps{settings_, store, stripes_, flushes_, roster_, cluster_},
-          identity.topology)),
+          Indexes::Deps{settings_, store, stripes_, flushes_, roster_}, identity.topology)),
       transactions_(std::make_unique<GroupQueue>(settings_)) {
   eviction_.set_active_expiry(settings.active_expiry);
   pacer_.set_rate_bytes(settings.move_rate_bytes);

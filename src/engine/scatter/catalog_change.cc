@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/upgrade.h"
-
 namespace kindred {
 
 namespace {
@@ -26,14 +24,7 @@ absl::Status ApplyToCatalog(const SearchDeps& deps, const SearchCommand& command
   };
   absl::Status status = check();
   if (status.ok()) status = catalog->Apply(command.Views(), new_id);
-  if (!status.ok()) return status;
-  const auto changed = catalog->Find(command.args[1]);
-  if (changed.ok() && !(*changed)->NewFeature().empty() &&
-      deps.cluster.data_format() < kFormatOfNumberedIndexes) {
-    return absl::FailedPreconditionError("ERR " + std::string((*changed)->NewFeature()) +
-                                         " needs a finalized upgrade: run `kindred finalize`");
-  }
-  return check();
+  return status.ok() ? check() : status;
 }
 
 }  // namespace

@@ -34,12 +34,10 @@ PrimarySearch::PrimarySearch(const Deps& deps, SearchAsk ask,
       search_(std::move(search)),
       then_(std::move(then)) {}
 
-// When the index changes its format, the data in the former one is deleted.
 bool PrimarySearch::HasIndex() {
   indexes_ = node_.indexes.Current();
-  const auto before = std::exchange(index_, indexes_->catalogs[ask_.db].FindById(ask_.index));
-  return index_ != nullptr && index_->revision == ask_.revision &&
-         (before == nullptr || before->format == index_->format);
+  index_ = indexes_->catalogs[ask_.db].FindById(ask_.index);
+  return index_ != nullptr && index_->revision == ask_.revision;
 }
 
 void PrimarySearch::Begin(const Turn& turn) {
@@ -55,7 +53,7 @@ void PrimarySearch::Begin(const Turn& turn) {
   const bool is_new = turn.time_ms < MsOfTime(ask_.index) + kNewIndexMs;
   const bool needs_build = (is_new || !SameWord(ask_.args.front(), "ft.info")) &&
                            !Sabotaged(node_.settings.rules.await_build);
-  if (needs_build && !build.Answers(*index_, ask_.args)) return End(What::kBuilding, {}, turn);
+  if (needs_build && !build.CanAnswer(*index_, ask_.args)) return End(What::kBuilding, {}, turn);
   tenure_ = TenureOf(node_, ask_.vnodes, turn);
   view_ = node_.cluster.view();
   if (tenure_ == 0 || view_->epoch() != turn.view->epoch()) return End(What::kAskAgain, {}, turn);
@@ -194,7 +192,7 @@ bool PrimarySearch::ReadMarked() {
 }
 
 void PrimarySearch::Answer(SearchWorkers::Seat& seat) {
-  if (search_ == nullptr || search_->format() != index_->format) {
+  if (search_ == nullptr) {
     const std::vector<std::string_view> args(ask_.args.begin(), ask_.args.end());
     auto parsed = search::Search::Parse(index_, args, {ask_.round});
     if (!parsed.ok()) {

@@ -24,8 +24,6 @@ JobResult RejectedFor(const absl::Status& status) {
   return JobResult::Rejected(std::string(status.message()));
 }
 
-bool HasRounds(const Turn& turn) { return turn.view->peer_version() >= kSearchRoundsVersion; }
-
 }  // namespace
 
 void SearchRun::Work::Parse() {
@@ -81,8 +79,7 @@ void SearchRun::Begin(const Turn& turn) {
   work_->index = *index;
   work_->answers.clear();
   const Rules& rules = deps_.node.settings.rules;
-  work_->round = {HasRounds(turn) ? rounds_ : uint8_t{0}, !Sabotaged(rules.rank_fetched),
-                  !Sabotaged(rules.fill_pages)};
+  work_->round = {rounds_, !Sabotaged(rules.rank_fetched), !Sabotaged(rules.fill_pages)};
   answer_bytes_ = document_bytes_ = 0;
   size_t bytes = 0;
   for (const std::string& arg : command.args) bytes += arg.size() + 1;
@@ -145,12 +142,7 @@ void SearchRun::OnTell(SearchTell&& tell, uint64_t after, const Turn& turn) {
   using What = SearchTell::What;
   const auto asked = asked_.extract(tell.id);
   CHECK(!asked.empty());
-  if (tell.what == What::kError) {
-    // This node has accepted the command, so the refusal is that of an earlier release.
-    if (work_->round.is_legacy() && tell.bytes.ends_with(" is not supported"))
-      tell.bytes += " until all nodes are upgraded";
-    return End(JobResult::Rejected(tell.bytes), turn);
-  }
+  if (tell.what == What::kError) return End(JobResult::Rejected(tell.bytes), turn);
   // A second question might skip the rows of a lost answer.
   if (tell.what != What::kAnswer && work_->search->used_cursor())
     return End(JobResult::Rejected("Cursor not found: its node does not answer"), turn);
@@ -179,9 +171,7 @@ void SearchRun::AskAgain(const Turn& turn) {
   const auto index =
       deps_.node.indexes.Current()->catalogs[work_->command.db].FindById(work_->index->id);
   const bool has_joined = unanswered_.back() >= turn.topology().vnode_count();
-  const bool is_downgraded = !work_->round.is_legacy() && !HasRounds(turn);
-  if (index == nullptr || index->revision != work_->index->revision || has_joined ||
-      is_downgraded) {
+  if (index == nullptr || index->revision != work_->index->revision || has_joined) {
     CancelQuestions();
     return Begin(turn);
   }

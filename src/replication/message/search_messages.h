@@ -11,9 +11,6 @@
 
 namespace kindred {
 
-// The version of the peer protocol that has rounds, cursors and FT.HYBRID.
-inline constexpr uint8_t kSearchRoundsVersion = 31;
-
 // Asks a primary for its part of a search, or without vnodes a node for the rows of its cursor.
 struct SearchAsk {
   uint64_t id = 0;

@@ -1,4 +1,4 @@
-// Walks over the candidates of a query in a numbered index, and tells of the current one what
+// Walks over the candidates of a query in an index, and tells of the current one what
 // columns and postings know. It never reads a row.
 //
 // A value on the stack of one thread, which its arguments outlive.

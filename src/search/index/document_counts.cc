@@ -41,7 +41,7 @@ std::optional<uint64_t> CountBySlots(const IndexDefinition& index, const IndexVi
   for (const KeyedDocument& marked : view.marked) {
     if (!view.reader.Get(keys.Row(marked.key), &bytes)) continue;
     deadline.SpendBytes(bytes.size());
-    const StoredRow stored = StoredRow::Decode(index, bytes);
+    const StoredRow stored = StoredRow::Decode(bytes);
     row.Read(stored.row);
     if (row.error().empty() && view.now_ms < row.lifetime().expires_ms &&
         view.accepts_slot(stored.slot))

@@ -12,20 +12,20 @@ void DocumentEntries::Read(const IndexDefinition& index, const StoredRow& from) 
   postings.clear();
   if (!exists) return;
   if (!row.error().empty()) return postings.push_back({kFailureList});
-  const bool is_numbered = !index.is_legacy();
   bool has_expiring_field = false;
   for (size_t i = 0; i < index.fields.size(); ++i) {
     for (const IndexRow::Term& term : row.TermsOf(i))
-      postings.push_back({static_cast<uint16_t>(i), term.text, is_numbered ? term.positions : ""});
+      postings.push_back({static_cast<uint16_t>(i), term.text, term.positions});
     has_expiring_field |= row.Expires(i);
   }
   for (size_t i = 0; i < index.fields.size(); ++i) {
     if (index.fields[i].indexes_missing && (row.IsMissing(i) || row.Expires(i)))
       postings.push_back({static_cast<uint16_t>(kFirstMissingList + i)});
   }
-  if (index.lists_keys || is_numbered) postings.push_back({kKeyList});
-  if (has_expiring_field && is_numbered) postings.push_back({kExpiringList});
-  if (has_expiring_field) lifetime = {};
+  postings.push_back({kKeyList});
+  if (!has_expiring_field) return;
+  postings.push_back({kExpiringList});
+  lifetime = {};
 }
 
 }  // namespace kindred::search

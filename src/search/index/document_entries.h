@@ -17,7 +17,7 @@ struct Posting {
 
   uint16_t list = 0;
   std::string_view term = {};
-  std::string_view positions = {};  // none in the keyed format
+  std::string_view positions = {};
 };
 
 struct DocumentEntries {

@@ -8,6 +8,8 @@
 #include <utility>
 
 #include "index/document_counts.h"
+#include "index/key_set.h"
+#include "index/planner.h"
 #include "vectors/distance.h"
 
 namespace kindred::search {
@@ -66,7 +68,7 @@ bool Evaluator::MoveToIndexed(std::string_view key, const Lifetime& posted,
   if (!view_.accepts(key) || (!marked_.empty() && marked_.contains(key))) return false;
   MoveTo(key);
   has_row_ = !row_bytes.empty();
-  if (has_row_) row_.Read(StoredRow::Decode(index_, row_bytes).row, view_.now_ms);
+  if (has_row_) row_.Read(StoredRow::Decode(row_bytes).row, view_.now_ms);
   return IsVisible(posted) || IsVisible(row().lifetime());
 }
 
@@ -75,7 +77,7 @@ IndexRow& Evaluator::row() {
   // A vector set may be ahead of the snapshot. The row then has an error, and matches nothing.
   if (!view_.reader.Get(keys_.Row(key_), &row_bytes_)) row_bytes_.clear();
   deadline_.SpendBytes(row_bytes_.size());
-  row_.Read(StoredRow::Decode(index_, row_bytes_).row, view_.now_ms);
+  row_.Read(StoredRow::Decode(row_bytes_).row, view_.now_ms);
   has_row_ = true;
   return row_;
 }
@@ -137,17 +139,7 @@ bool Evaluator::PassesUndecided() {
 }
 
 double Evaluator::CountDocumentsWith(const Condition& word) {
-  double count = 0;
-  if (index_.is_legacy()) {
-    KeySet seen;
-    const bool may_repeat = postings_.MayRepeat(word);
-    postings_.Read(word, [&](std::string_view key, const Lifetime&) {
-      if (!marked_.contains(key) && (!may_repeat || seen.Insert(key))) ++count;
-      return true;
-    });
-  } else {
-    count = candidates_.CountWith(word, marked_numbers_);
-  }
+  double count = candidates_.CountWith(word, marked_numbers_);
   for (const auto& [key, analysis] : marked_) {
     MoveTo(key, &analysis);
     if (Test(word)) ++count;
@@ -157,13 +149,13 @@ double Evaluator::CountDocumentsWith(const Condition& word) {
 
 void Evaluator::PrepareScores() {
   if (query_.words == 0) return;
-  if (!index_.is_legacy()) candidates_.PrepareScores(query_.filter);
+  candidates_.PrepareScores(query_.filter);
   IndexTotals totals = IndexTotals::Load(keys_, view_.reader);
   for (const KeyedDocument& keyed : view_.marked) {
     MoveTo(keyed.key);
     totals.words -= row().words();
     totals.rows -= row_bytes_.empty() ? 0 : 1;
-    if (!row_bytes_.empty()) marked_numbers_.Add(StoredRow::Decode(index_, row_bytes_).number);
+    if (!row_bytes_.empty()) marked_numbers_.Add(StoredRow::Decode(row_bytes_).number);
     const Analysis& analysis = marked_[keyed.key];
     MoveTo(keyed.key, &analysis);
     totals.words += row().words();
@@ -189,72 +181,37 @@ void Evaluator::ForEachMarked(Visit visit) {
   }
 }
 
-bool Evaluator::ForEachIndexed(bool reads_rows, uint64_t rows_max, Visit visit) {
-  if (index_.lists_keys && !reads_rows) {
-    return postings_.ReadList(kKeyList, [&](std::string_view key, const Lifetime& lifetime) {
-      if (MoveToIndexed(key, lifetime)) visit();
-      return --rows_max > 0;
-    });
-  }
+void Evaluator::ForEachRow(Visit visit) {
   ScanPrefix(view_.reader, keys_.Row(""), [&](std::string_view key, std::string_view bytes) {
     deadline_.SpendBytes(bytes.size());
     if (MoveToIndexed(key, {}, bytes) && row().error().empty()) visit();
-    return --rows_max > 0;
+    return true;
   });
-  return rows_max > 0;
 }
 
 void Evaluator::ForEachInList(uint16_t list, Visit visit) {
-  const auto consider = [&](std::string_view key, const Lifetime& lifetime) {
-    if (MoveToIndexed(key, lifetime)) visit();
-    return true;
-  };
-  if (index_.is_legacy()) {
-    postings_.ReadList(list, consider);
-  } else {
-    candidates_.ForEachInList(list,
-                              [&](const DocumentCell& cell) { consider(cell.key, cell.lifetime); });
-  }
+  candidates_.ForEachInList(list, [&](const DocumentCell& cell) {
+    if (MoveToIndexed(cell.key, cell.lifetime)) visit();
+  });
 }
 
-void Evaluator::ForEachNumberedMatch(Visit visit) {
-  candidates_.ForEach(query_.filter, view_.accepts_slot, [&](const DocumentCell& cell) {
+void Evaluator::ForEachInRange(size_t clause, Visit visit) {
+  KeySet seen;  // a document may have several vectors
+  vectors_[clause].ForEachInRange([&](const Neighbor& near) {
+    if (MoveToIndexed(near.key, {}) && seen.Insert(near.key) && PassesFilter()) visit();
+  });
+}
+
+// Rows and vectors are found by key, so the first two cases need no numbers.
+void Evaluator::ForEachIndexedMatch(bool reads_rows, Visit visit) {
+  const Condition& filter = query_.filter;
+  if (reads_rows && filter.is_everything()) return ForEachRow(visit);
+  if (filter.kind == Condition::Kind::kNear) return ForEachInRange(filter.clause, visit);
+  candidates_.ForEach(filter, view_.accepts_slot, [&](const DocumentCell& cell) {
     if (!MoveToIndexed(cell.key, cell.lifetime)) return;
     is_candidate_ = IsVisible(cell.lifetime);
     if (is_candidate_ ? PassesUndecided() : PassesFilter()) visit();
   });
-}
-
-void Evaluator::ForEachIndexedMatch(bool reads_rows, Visit visit) {
-  // Rows and vectors are found by key in both formats.
-  const bool goes_by_keys =
-      (reads_rows && query_.filter.is_everything()) || query_.filter.kind == Condition::Kind::kNear;
-  if (!index_.is_legacy() && !goes_by_keys) return ForEachNumberedMatch(visit);
-  const Plan plan = Planner(postings_).MakePlan(query_.filter);
-  if (!plan.source) {
-    const bool takes_all = query_.filter.is_everything();
-    ForEachIndexed(reads_rows || !takes_all, UINT64_MAX, [&] {
-      if (takes_all || PassesFilter()) visit();
-    });
-    return;
-  }
-  const std::vector<const Condition*>& leaves = plan.source->leaves;
-  const bool may_repeat = leaves.size() != 1 || postings_.MayRepeat(*leaves[0]);
-  KeySet seen;
-  const auto consider = [&](std::string_view key, const Lifetime& lifetime) {
-    const bool is_reliable = IsVisible(lifetime);
-    if (is_reliable && !plan.Admits(key)) return true;
-    if (!MoveToIndexed(key, lifetime) || (may_repeat && !seen.Insert(key))) return true;
-    if ((is_reliable && plan.is_exact) || PassesFilter()) visit();
-    return true;
-  };
-  for (const Condition* leaf : leaves) {
-    if (leaf->kind == Condition::Kind::kNear) {
-      vectors_[leaf->clause].ForEachInRange([&](const Neighbor& near) { consider(near.key, {}); });
-    } else {
-      postings_.Read(*leaf, consider);
-    }
-  }
 }
 
 void Evaluator::FindNearestIndexed(NearestKeys& nearest) {
@@ -315,16 +272,10 @@ void Evaluator::ForEachFailure(Visit visit) {
   ForEachInList(kFailureList, visit);
 }
 
-uint64_t Evaluator::CountDocuments(uint64_t rows_max) {
-  uint64_t count = 0;
-  if (index_.is_legacy()) {
-    if (!ForEachIndexed(/*reads_rows=*/false, rows_max, [&] { ++count; }))
-      count = count * IndexTotals::Load(keys_, view_.reader).rows / rows_max;
-  } else if (const std::optional<uint64_t> counted = CountBySlots(index_, view_, deadline_)) {
-    count = *counted;
-  } else {
-    ForEachInList(kKeyList, [&] { ++count; });
-  }
+uint64_t Evaluator::CountDocuments() {
+  const std::optional<uint64_t> counted = CountBySlots(index_, view_, deadline_);
+  uint64_t count = counted.value_or(0);
+  if (!counted) ForEachInList(kKeyList, [&] { ++count; });
   ForEachMarked([&] { count += row().error().empty() ? 1 : 0; });
   return count;
 }

@@ -15,7 +15,6 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/functional/function_ref.h"
 #include "index/candidates.h"
-#include "index/planner.h"
 #include "index/vector_search.h"
 #include "query/matcher.h"
 #include "schema/analyzer.h"
@@ -35,8 +34,8 @@ class Evaluator {
   void ForEachMatch(bool reads_rows, Visit visit);
   // The documents that could not be indexed.
   void ForEachFailure(Visit visit);
-  // Regardless of the query. If a keyed index has more rows than `rows_max`, it extrapolates.
-  uint64_t CountDocuments(uint64_t rows_max);
+  // Regardless of the query.
+  uint64_t CountDocuments();
 
   // Of the document that is being visited.
   std::string_view key() const { return key_; }
@@ -70,10 +69,10 @@ class Evaluator {
 
   // The visible ones, also if they have an error.
   void ForEachMarked(Visit visit);
-  // The visible ones without an error. False: it has stopped after `rows_max`.
-  bool ForEachIndexed(bool reads_rows, uint64_t rows_max, Visit visit);
+  // The visible ones without an error.
+  void ForEachRow(Visit visit);
+  void ForEachInRange(size_t clause, Visit visit);
   void ForEachIndexedMatch(bool reads_rows, Visit visit);
-  void ForEachNumberedMatch(Visit visit);
   void ForEachInList(uint16_t list, Visit visit);
   void FindNearestIndexed(NearestKeys& nearest);
   double CountDocumentsWith(const Condition& word);
@@ -87,7 +86,7 @@ class Evaluator {
   std::vector<VectorSearch> vectors_;                       // by clause
   absl::flat_hash_map<std::string_view, Analysis> marked_;  // no row: no document
   std::optional<WordStatistics> statistics_;
-  Candidates candidates_;     // if the index is numbered
+  Candidates candidates_;
   NumberSet marked_numbers_;  // known with statistics_
 
   // Of the current document.

@@ -1,21 +1,18 @@
-// The layout of an index in the store. Behind IndexPrefix, both formats have
+// The keys of an index in the store. Behind IndexPrefix it has
 //
 //   "s"                           -> rows:varint words:varint
 //   "v" field:u16 key             -> lifetime vector+
 //   "g" field:u16 ...                                        index/stored_graph.h
 //
-// The rest of the numbered format is in index/numbered_format.h. The keyed format has
-//
-//   "d" key                       -> row                     schema/index_row.h
-//   "p" list:u16 term 0x00 key    -> lifetime                a posting
+// and the rows, postings and columns of index/numbered_format.h.
 //
 // A list is a field's number, or one of those below, whose term is empty. The vnode is not part of
 // a key, so one seek finds a term's postings in all vnodes.
 //
-// Invariant: a document's lifetime includes that of each of its postings and vectors. So a visible
-// posting needs no look at the row, and a write touches only the postings whose terms change,
-// unless it brings the expiry forward. The postings of a document with an expiring field are never
-// visible, which leaves the decision to the row.
+// Invariant: a document's lifetime includes the one that is stored in its document cell and with
+// each of its vectors. So if that is visible, the row needs no look, and a write changes it only to
+// bring the expiry forward. That of a document with an expiring field is never visible, which
+// leaves the decision to the row.
 #ifndef KINDRED_INDEX_INDEX_KEYS_H_
 #define KINDRED_INDEX_INDEX_KEYS_H_
 
@@ -29,9 +26,8 @@
 namespace kindred::search {
 
 inline constexpr uint16_t kFirstMissingList = 0x8000;  // plus the field's number
-inline constexpr uint16_t kKeyList = 0xFFF0;  // all without an error; if keyed, see lists_keys
+inline constexpr uint16_t kKeyList = 0xFFF0;           // all documents without an error
 inline constexpr uint16_t kFailureList = 0xFFF1;
-// Only in the numbered format.
 inline constexpr uint16_t kExpiringList = 0xFFF2;  // documents with a field that expires
 inline constexpr uint16_t kRetiredList = 0xFFF3;
 inline constexpr uint16_t kDocumentColumn = 0xFFF0;
@@ -49,14 +45,11 @@ class IndexKeys {
   }
   std::string_view Graph(uint16_t field) { return Begin('g', field); }
   std::string_view List(uint16_t list) { return Begin('p', list); }
-  std::string_view Posting(uint16_t list, std::string_view term, std::string_view key) {
-    return Begin('p', list).append(term).append(1, '\0').append(key);
-  }
-
-  // Of the numbered format. All but the first are prefixes.
   std::string_view State() { return Begin('n'); }
+
+  // Prefixes.
   std::string_view Term(uint16_t list, std::string_view term = {}) {
-    return Posting(list, term, {});
+    return Begin('p', list).append(term).append(1, '\0');
   }
   std::string_view Column(uint16_t column) { return Begin('c', column); }
   std::string_view Expiries() { return Begin('e'); }

@@ -36,7 +36,7 @@ class Updater {
   void Update(const KeyedDocument& keyed) {
     if (!reader_.Get(keys_.Row(keyed.key), &old_bytes_)) old_bytes_.clear();
     const Analysis analysis = analyzer_.Analyze(keyed.key, keyed.document).value_or(Analysis());
-    old_.Read(index_, StoredRow::Decode(index_, old_bytes_));
+    old_.Read(index_, StoredRow::Decode(old_bytes_));
     new_.Read(index_, {.slot = keyed.slot, .row = analysis.row});
     lifetime_bytes_.clear();
     ByteWriter lifetime(&lifetime_bytes_);
@@ -46,14 +46,10 @@ class Updater {
       if (index_.fields[i].type == FieldType::kVector) UpdateVector(keyed.key, i, analysis);
     }
     if (analysis.row == old_.stored.row) return;
-    if (index_.is_legacy()) {
-      UpdateKeyedPostings(keyed.key);
-    } else {
-      if (!numbered_) numbered_.emplace(index_, reader_, batch_);
-      numbered_->Replace(keyed.key, old_, new_);
-    }
+    if (!numbered_) numbered_.emplace(index_, reader_, batch_);
+    numbered_->Replace(keyed.key, old_, new_);
     if (new_.exists) {
-      batch_.Put(keys_.Row(keyed.key), new_.stored.Encode(index_));
+      batch_.Put(keys_.Row(keyed.key), new_.stored.Encode());
     } else {
       batch_.Delete(keys_.Row(keyed.key));
     }
@@ -62,27 +58,16 @@ class Updater {
   }
 
   int64_t Finish() {
-    if (added_ == IndexTotals() && !numbered_) return 0;
+    if (!numbered_) return 0;
     const IndexTotals old = IndexTotals::Load(keys_, reader_);
     const IndexTotals totals = {old.rows + added_.rows, old.words + added_.words};
     if (totals != old) totals.Store(keys_, batch_);
-    if (numbered_) numbered_->Finish(totals);
+    numbered_->Finish(totals);
     return static_cast<int64_t>(added_.rows);
   }
 
  private:
   bool KeepsOldEntries() const { return new_.lifetime.Includes(old_.lifetime); }
-
-  void UpdateKeyedPostings(std::string_view key) {
-    for (const auto& posting : old_.postings) {
-      if (!std::ranges::binary_search(new_.postings, posting))
-        batch_.Delete(keys_.Posting(posting.list, posting.term, key));
-    }
-    for (const auto& posting : new_.postings) {
-      if (!KeepsOldEntries() || !std::ranges::binary_search(old_.postings, posting))
-        batch_.Put(keys_.Posting(posting.list, posting.term, key), lifetime_bytes_);
-    }
-  }
 
   // The set is told even if the row stays, as it may be ahead by a batch that was not stored.
   void UpdateVector(std::string_view key, size_t field, const Analysis& analysis) {

@@ -18,7 +18,7 @@ class KeySet {
  public:
   // False: it was there.
   bool Insert(std::string_view key) {
-    CheckLimit(hashes_.size(), kUnionKeysMax, "documents in a union or range");
+    CheckLimit(hashes_.size(), kVectorMatchesMax, "documents in a vector search");
     return hashes_.insert(HashOf(key)).second;
   }
   bool Contains(std::string_view key) const { return hashes_.contains(HashOf(key)); }

@@ -38,19 +38,16 @@ void NumberedState::Store(IndexKeys& keys, IndexBatch& batch) const {
   batch.Put(keys.State(), bytes);
 }
 
-StoredRow StoredRow::Decode(const IndexDefinition& index, std::string_view bytes) {
-  if (index.is_legacy()) return {.row = bytes};
+StoredRow StoredRow::Decode(std::string_view bytes) {
   ByteReader in(bytes);
   return {in.Varint(), in.U16(), in.Raw(in.remaining())};
 }
 
-std::string StoredRow::Encode(const IndexDefinition& index) const {
+std::string StoredRow::Encode() const {
   std::string bytes;
   ByteWriter out(&bytes);
-  if (!index.is_legacy()) {
-    out.Varint(number);
-    out.U16(slot);
-  }
+  out.Varint(number);
+  out.U16(slot);
   out.Raw(row);
   return bytes;
 }
@@ -73,8 +70,7 @@ std::string DocumentCell::Encode() const {
 }
 
 bool HasColumn(const IndexDefinition& index, size_t field) {
-  return !index.is_legacy() &&
-         (index.fields[field].is_sortable || index.fields[field].type == FieldType::kNumeric);
+  return index.fields[field].is_sortable || index.fields[field].type == FieldType::kNumeric;
 }
 
 std::string FieldCell(const IndexDefinition& index, size_t field, IndexRow& row) {

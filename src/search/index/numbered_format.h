@@ -1,4 +1,4 @@
-// The numbered format gives each document a small number, so that a query finds, scores and sorts
+// An index gives each document a small number, so that a query finds, scores and sorts
 // its matches from a few blocks (index/block.h). Beside what index/index_keys.h says, it has
 //
 //   "c" column:u16 block:u32            -> block of cells
@@ -18,7 +18,6 @@
 //   field cell    := 1 value | 0                                   0: see the row
 //
 // A retired number (index/numbered_writer.h) has an "r" entry, postings of words, and no cells.
-// What index/index_keys.h says of the lifetime in a posting holds for that in a document cell.
 //
 // Plain values and pure functions.
 #ifndef KINDRED_INDEX_NUMBERED_FORMAT_H_
@@ -50,10 +49,10 @@ struct NumberedState {
   uint64_t expires_ms_min = Lifetime::kForever;
 };
 
-// The value of a "d" entry. In the keyed format it has only the row.
+// The value of a "d" entry.
 struct StoredRow {
-  static StoredRow Decode(const IndexDefinition& index, std::string_view bytes);
-  std::string Encode(const IndexDefinition& index) const;
+  static StoredRow Decode(std::string_view bytes);
+  std::string Encode() const;
 
   uint64_t number = 0;
   uint16_t slot = 0;

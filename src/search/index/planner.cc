@@ -1,7 +1,9 @@
 #include "index/planner.h"
 
 #include <algorithm>
-#include <utility>
+#include <string_view>
+
+#include "index/block.h"
 
 namespace kindred::search {
 
@@ -11,23 +13,18 @@ using enum Condition::Kind;
 
 constexpr size_t kFirstBound = 32;
 constexpr size_t kBoundGrowth = 8;
-constexpr size_t kSetKeysMax = 2'000'000;
 
 bool IsIntersection(const Condition& condition) {
   return condition.kind == kAnd || condition.kind == kPhrase;
 }
 
-bool IsUnionOfPostings(const Condition& condition) {
-  if (condition.kind == kOr) return std::ranges::all_of(condition.children, IsUnionOfPostings);
-  return condition.children.empty() && condition.kind != kAnd && condition.kind != kNear;
+size_t PostingsIn(const PostingEntry& entry) {
+  size_t count = 0;
+  ForEachInBlock(entry.value, [&](size_t, std::string_view) { ++count; });
+  return count;
 }
 
 }  // namespace
-
-bool Plan::Admits(std::string_view key) const {
-  const auto has_key = [&](const KeySet& keys) { return keys.Contains(key); };
-  return std::ranges::all_of(required, has_key) && std::ranges::none_of(excluded, has_key);
-}
 
 bool Planner::HasSource(const Condition& condition) {
   if (IsIntersection(condition)) return std::ranges::any_of(condition.children, HasSource);
@@ -53,7 +50,7 @@ std::optional<size_t> Planner::Cost(const Condition& condition, size_t bound, Un
     left -= *cost;
   }
   const auto pass = [&](const PostingEntry& entry) {
-    const size_t more = unit == Unit::kPostings ? postings_.PostingsIn(entry) - 1 : 0;
+    const size_t more = unit == Unit::kPostings ? PostingsIn(entry) - 1 : 0;
     if (more > left) return false;
     left -= more;
     return true;
@@ -74,52 +71,6 @@ Planner::Choice Planner::Cheapest(const Condition& all) {
     }
   }
   return best;
-}
-
-void Planner::AddToSource(const Condition& condition, Source& source) {
-  if (IsIntersection(condition) || condition.kind == kNear) source.is_exact = false;
-  if (IsIntersection(condition)) return AddToSource(*Cheapest(condition).operand, source);
-  if (condition.kind != kOr) return source.leaves.push_back(&condition);
-  for (const Condition& child : condition.children) AddToSource(child, source);
-}
-
-std::optional<KeySet> Planner::Matches(const Condition& condition, size_t* steps_left) {
-  if (*steps_left == 0 || !IsUnionOfPostings(condition)) return std::nullopt;
-  Source source;
-  AddToSource(condition, source);
-  KeySet keys;
-  const auto add = [&](std::string_view key, const Lifetime&) {
-    keys.Insert(key);
-    return true;
-  };
-  for (const Condition* leaf : source.leaves) {
-    if (!postings_.Read(*leaf, add, steps_left)) return std::nullopt;
-  }
-  return keys;
-}
-
-Plan Planner::MakePlan(const Condition& filter) {
-  Plan plan;
-  if (!HasSource(filter)) return plan;
-  const Choice driver = IsIntersection(filter) ? Cheapest(filter) : Choice{&filter};
-  Source& source = plan.source.emplace();
-  AddToSource(*driver.operand, source);
-  plan.is_exact = source.is_exact && filter.kind != kPhrase;
-  if (driver.operand == &filter) return plan;
-
-  size_t steps_left =
-      driver.cost <= kEntriesPerRow ? 0 : std::min(driver.cost * kEntriesPerRow, kSetKeysMax);
-  for (const Condition& operand : filter.children) {
-    if (&operand == driver.operand || operand.kind == kOptional) continue;
-    const bool is_negated = operand.kind == kNot;
-    if (std::optional<KeySet> keys =
-            Matches(is_negated ? operand.children[0] : operand, &steps_left)) {
-      (is_negated ? plan.excluded : plan.required).push_back(std::move(*keys));
-    } else {
-      plan.is_exact = false;
-    }
-  }
-  return plan;
 }
 
 }  // namespace kindred::search

@@ -8,10 +8,7 @@
 
 #include <cstddef>
 #include <optional>
-#include <string_view>
-#include <vector>
 
-#include "index/key_set.h"
 #include "index/posting_reader.h"
 
 namespace kindred::search {
@@ -20,21 +17,6 @@ namespace kindred::search {
 inline constexpr size_t kSelectiveMax = 2000;
 // Reading a row costs about as much as putting so many entries of a posting list into a set.
 inline constexpr size_t kEntriesPerRow = 8;
-
-// Conditions whose postings together have all matches.
-struct Source {
-  std::vector<const Condition*> leaves;
-  bool is_exact = true;  // and nothing else
-};
-
-struct Plan {
-  // Whether the key of a visible posting passes the other operands that were read.
-  bool Admits(std::string_view key) const;
-
-  std::optional<Source> source;  // nothing: all rows are to be tested
-  std::vector<KeySet> required, excluded;
-  bool is_exact = false;  // whatever it admits is a match
-};
 
 class Planner {
  public:
@@ -46,8 +28,6 @@ class Planner {
   // `postings` outlives it.
   explicit Planner(PostingReader& postings) : postings_(postings) {}
 
-  // For the keyed format. The numbered one has index/selector.h.
-  Plan MakePlan(const Condition& filter);
   // Whether postings narrow it to at most kSelectiveMax documents.
   bool IsSelective(const Condition& filter) {
     return Cost(filter, kSelectiveMax, Unit::kPostings).has_value();
@@ -62,10 +42,6 @@ class Planner {
 
   // What there is to read. Nothing: more than `bound`.
   std::optional<size_t> Cost(const Condition& condition, size_t bound, Unit unit = Unit::kEntries);
-  // REQUIRES: HasSource
-  void AddToSource(const Condition& condition, Source& source);
-  // Nothing: postings do not decide it, or they are more than `*steps_left`.
-  std::optional<KeySet> Matches(const Condition& condition, size_t* steps_left);
 
   PostingReader& postings_;
 };

@@ -2,9 +2,7 @@
 
 #include <utility>
 
-#include "base/bytes.h"
 #include "geo/geo_area.h"
-#include "index/block.h"
 #include "query/matcher.h"
 #include "schema/argument_reader.h"
 #include "schema/search_limits.h"
@@ -26,13 +24,6 @@ bool FitsCells(const Condition& circle) {
 }
 
 }  // namespace
-
-bool PostingReader::MayRepeat(const Condition& leaf) const {
-  using enum Condition::Kind;
-  if (leaf.fields.size() > 1 || leaf.kind == kPattern || leaf.kind == kNear) return true;
-  if (leaf.kind == kTerms) return leaf.terms.size() > 1;
-  return leaf.kind != kMissing && index_.type == DocumentType::kJson;
-}
 
 std::vector<PostingReader::Range> PostingReader::RangesOf(const Condition& leaf, uint16_t field) {
   using enum Condition::Kind;
@@ -61,26 +52,6 @@ bool PostingReader::ReadEntries(const Condition& leaf, VisitEntry visit, size_t&
     }
   }
   return true;
-}
-
-size_t PostingReader::PostingsIn(const PostingEntry& entry) const {
-  if (index_.is_legacy()) return 1;
-  size_t count = 0;
-  ForEachInBlock(entry.value, [&](size_t, std::string_view) { ++count; });
-  return count;
-}
-
-bool PostingReader::Read(const Condition& leaf, VisitPosting visit, size_t* steps_left) {
-  size_t unlimited = SIZE_MAX;
-  const auto decode = [&](const PostingEntry& entry) {
-    ByteReader in(entry.value);
-    return visit(entry.suffix, Lifetime::Read(in));
-  };
-  return ReadEntries(leaf, decode, steps_left == nullptr ? unlimited : *steps_left);
-}
-
-bool PostingReader::ReadList(uint16_t list, VisitPosting visit) {
-  return Read({.kind = Condition::Kind::kTerms, .fields = {list}, .terms = {""}}, visit);
 }
 
 bool PostingReader::ReadRange(const Condition& leaf, uint16_t field, Range range, VisitEntry visit,

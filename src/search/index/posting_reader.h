@@ -20,7 +20,7 @@
 
 namespace kindred::search {
 
-// A posting of the keyed format, or a block of the numbered one.
+// A block of postings.
 struct PostingEntry {
   uint32_t block_id() const { return ByteReader(suffix).U32(); }
 
@@ -32,22 +32,14 @@ struct PostingEntry {
 
 // False ends the reading, which then returns false.
 using VisitEntry = absl::FunctionRef<bool(const PostingEntry&)>;
-using VisitPosting = absl::FunctionRef<bool(std::string_view key, const Lifetime& lifetime)>;
 
 class PostingReader {
  public:
   PostingReader(const IndexDefinition& index, IndexReader& reader, Deadline& deadline)
-      : index_(index), reader_(reader), deadline_(deadline), keys_(index.data_id()) {}
+      : reader_(reader), deadline_(deadline), keys_(index.data_id()) {}
 
   // It takes a step for each entry that it looks at, and ends when `steps_left` is 0.
   bool ReadEntries(const Condition& leaf, VisitEntry visit, size_t& steps_left);
-  size_t PostingsIn(const PostingEntry& entry) const;
-
-  // For the keyed format.
-  bool Read(const Condition& leaf, VisitPosting visit, size_t* steps_left = nullptr);
-  bool ReadList(uint16_t list, VisitPosting visit);
-  // Whether Read may visit a key more than once.
-  bool MayRepeat(const Condition& leaf) const;
 
  private:
   struct Range {
@@ -58,7 +50,6 @@ class PostingReader {
   bool ReadRange(const Condition& leaf, uint16_t field, Range range, VisitEntry visit,
                  size_t& steps_left);
 
-  const IndexDefinition& index_;
   IndexReader& reader_;
   Deadline& deadline_;
   IndexKeys keys_;

@@ -103,7 +103,7 @@ NumberSet Selector::Near(const Condition& near, const NumberSet* within) {
   deps_.vectors[near.clause].ForEachInRange([&](const Neighbor& neighbor) {
     deps_.deadline.Spend(kEntriesPerRow);
     if (deps_.reader.Get(keys_.Row(neighbor.key), &bytes))
-      numbers.Add(StoredRow::Decode(deps_.index, bytes).number);
+      numbers.Add(StoredRow::Decode(bytes).number);
   });
   return within == nullptr ? numbers : numbers.Within(*within);
 }

@@ -37,13 +37,10 @@ struct GraphHead {
   uint32_t parts = 0;
 };
 
-bool StoresGraph(const IndexDefinition& index, size_t field) {
-  return index.fields[field].vector.is_hnsw && !index.is_legacy();
-}
-
 std::optional<size_t> FieldToSave(const IndexDefinition& index, VectorCache& vectors) {
   for (size_t field = 0; field < index.fields.size(); ++field) {
-    if (StoresGraph(index, field) && vectors.SetOf(index, field)->NeedsSaving()) return field;
+    if (index.fields[field].vector.is_hnsw && vectors.SetOf(index, field)->NeedsSaving())
+      return field;
   }
   return std::nullopt;
 }
@@ -87,7 +84,8 @@ bool RestoreGraphPart(const IndexDefinition& index, size_t field, IndexReader& r
                       VectorSet& set) {
   IndexKeys keys(index.data_id());
   const std::string graph(keys.Graph(field));
-  const GraphHead head = StoresGraph(index, field) ? GraphHead::Load(graph, reader) : GraphHead();
+  const GraphHead head =
+      index.fields[field].vector.is_hnsw ? GraphHead::Load(graph, reader) : GraphHead();
   if (head.parts == 0) {
     set.FinishRestoring(/*is_whole=*/true);
     return false;

@@ -5,7 +5,7 @@
 //   copy:u8 number:u32    -> hash:u64 part          vectors/vector_set.h
 //
 // The copies 0 and 1 take turns: the batch with the last part of one deletes the other. A graph may
-// be older than the vectors. One that is damaged is built again. IndexFormat::kKeyed stores none.
+// be older than the vectors. One that is damaged is built again.
 //
 // For the thread that changes the index.
 #ifndef KINDRED_INDEX_STORED_GRAPH_H_

@@ -136,11 +136,10 @@ Condition ConditionBuilder::Tags(uint16_t field, std::span<const Literal> tags) 
   for (const Literal& tag : tags) {
     if (tag.is_pattern()) {
       CheckLimit(tag.text.size(), kTermBytesMax, "bytes in a pattern");
-      any.children.push_back(
-          Pattern({field}, tag, "", TagTerm(index_, index_.fields[field], tag.text)));
+      any.children.push_back(Pattern({field}, tag, "", TagTerm(index_.fields[field], tag.text)));
     } else {
       if (tag.text.empty()) CheckIndexesEmpty({field});
-      exact.terms.push_back(TagTerm(index_, index_.fields[field], Unescape(tag.text)));
+      exact.terms.push_back(TagTerm(index_.fields[field], Unescape(tag.text)));
     }
   }
   std::ranges::sort(exact.terms);

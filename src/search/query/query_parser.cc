@@ -117,9 +117,6 @@ class QueryParser {
                         .is_ordered = condition.is_ordered || options_.is_ordered};
     const bool applies =
         phrase.has_proximity() && std::ranges::count_if(condition.children, HasWords) > 1;
-    // That format has too small a gap between the elements of an array.
-    if (applies && phrase.slop && index_.is_legacy() && index_.type == DocumentType::kJson)
-      Fail("ERR SLOP on JSON needs the index that is built after `kindred finalize`");
     Operands all(Kind::kAnd);
     for (Condition& child : condition.children) {
       if (applies && HasWords(child)) {

@@ -150,7 +150,6 @@ class AggregatePlanner {
     if (in_.Skip("ADDSCORES")) {
       adds_scores_ = true;
     } else if (in_.Skip("WITHCURSOR")) {
-      if (round_.is_legacy()) Fail("ERR WITHCURSOR is not supported until all nodes are upgraded");
       plan_.cursor = Cursor::Parse(in_);
     } else {
       common_.ParseOption(in_);
@@ -196,7 +195,7 @@ class AggregatePlanner {
       if (is_hybrid() && name == "__score") return combined_column_;
       if (is_hybrid() && name == "__key") return AddSource({});
       if (auto source = ColumnSource::Find(index_, plan_.query, name)) {
-        if (source->is_field() && plan_.whole_column && !round_.is_legacy())
+        if (source->is_field() && plan_.whole_column && !round_.is_of_version_30())
           source->kind = ColumnSource::Kind::kField;
         return Name(name, AddSource(*source));
       }
@@ -310,13 +309,13 @@ class AggregatePlanner {
   bool JoinsLimit(Arguments keys) {
     const Ordering* const limit = PreviousOrdering();
     if (limit == nullptr || !limit->keys.empty()) return false;
-    if (round_.is_legacy()) return plan_.stages.back().steps.empty();
+    if (round_.is_of_version_30()) return plan_.stages.back().steps.empty();
     return std::ranges::none_of(keys,
                                 [this](std::string_view key) { return IsAppliedInLastStage(key); });
   }
 
   void Sort(Arguments keys, size_t max) {
-    if (keys.empty() && max == 0 && !round_.is_legacy()) return;
+    if (keys.empty() && max == 0 && !round_.is_of_version_30()) return;
     CheckLimit(keys.size() / 2, kStageKeysMax, "properties in SORTBY");
     const size_t counted_stage = plan_.counted_stage;
     Stage later;

@@ -112,7 +112,6 @@ class HybridSearch final : public Search {
 
 std::unique_ptr<Search> ParseHybridSearch(Catalog::Definition index, ArgumentReader in,
                                           Round round) {
-  if (round.is_legacy()) Fail("ERR FT.HYBRID is not supported until all nodes are upgraded");
   return std::make_unique<HybridSearch>(std::move(index), in, round);
 }
 

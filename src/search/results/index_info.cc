@@ -23,7 +23,6 @@ namespace kindred::search {
 
 namespace {
 
-constexpr uint64_t kCountedRowsMax = 2'000'000;
 constexpr uint64_t kMillion = 1'000'000;
 
 // A map whose size is known only at its end.
@@ -149,7 +148,7 @@ class IndexInfo final : public Search {
       ++failures;
       last.Offer(evaluator.row().lifetime().time, evaluator.key(), evaluator.row().error());
     });
-    out.Varint(evaluator.CountDocuments(kCountedRowsMax));
+    out.Varint(evaluator.CountDocuments());
     out.Varint(failures);
     out.Varint(view.vectors.BytesOf(index_->data_id()));
     out.Varint(static_cast<uint64_t>(view.fraction_built * kMillion));
@@ -185,7 +184,7 @@ class IndexInfo final : public Search {
     errors["last indexing error"].Bulk(last_.error.empty() ? "N/A" : last_.error);
     errors["last indexing error key"].Bulk(last_.error.empty() ? "N/A" : last_.key);
     errors.Finish();
-    info["index_format"].Integer(index_->is_legacy() ? 1 : 2);
+    info["index_format"].Integer(2);
     info.Finish();
   }
 

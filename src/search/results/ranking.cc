@@ -60,7 +60,7 @@ const ColumnSource* Ranking::FindScore() const {
 }
 
 bool Ranking::sends_statistics() const {
-  return selection_.fetches && !round_.is_legacy() && FindScore() != nullptr;
+  return selection_.fetches && !round_.is_of_version_30() && FindScore() != nullptr;
 }
 
 void Ranking::WriteAnswer(const IndexView& view, ByteWriter& out) const {
@@ -68,7 +68,7 @@ void Ranking::WriteAnswer(const IndexView& view, ByteWriter& out) const {
   const bool only_counts =
       asked_.end() == 0 && selection_.stage.steps.empty() && !sends_statistics();
   if (only_counts && query().filter.is_everything() && !query().has_knn) {
-    best.AddToTotal(Evaluator(index_, query(), view).CountDocuments(UINT64_MAX));
+    best.AddToTotal(Evaluator(index_, query(), view).CountDocuments());
     return best.Write(out);
   }
   const std::optional<WordStatistics> statistics = ForEachMatchingRow(
@@ -136,7 +136,7 @@ void Ranking::Check(const Documents& documents) {
 
 bool Ranking::NeedsRound() const {
   const size_t end = ordering().end();
-  if (round_.is_legacy() || !round_.fills_pages || end == 0) return false;
+  if (!round_.fills_pages || end == 0) return false;
   if (horizon_) return kept() < end || ordering().Precedes(*horizon_, candidates_[end - 1].row);
   return kept() < end && kept() + dropped_ >= end && round_.number < kRoundsForNewMatches;
 }

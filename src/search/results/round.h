@@ -20,9 +20,9 @@ struct Round {
   // Its rows reach the limit of results.
   static constexpr uint8_t kLast = 8;
 
-  // A member runs release 0.3.0, so the plan and the answers are those of that release, and no
-  // round follows.
-  bool is_legacy() const { return number == 0; }
+  // Only a coordinator of 0.4.0 asks for this, while it assumes that version (message_version.h).
+  // It expects an older plan of aggregates, and no word statistics.
+  bool is_of_version_30() const { return number == 0; }
 
   uint8_t number = 1;
   // Only the simulator turns these off (request/rules.h).

@@ -35,10 +35,7 @@ absl::StatusOr<std::unique_ptr<Search>> Search::Parse(Catalog::Definition index,
   for (const std::string_view argument : args) bytes += 1 + argument.size();
   CheckLimit(bytes, kRequestBytesMax, "bytes in a query");
 
-  const IndexFormat format = index->format;
-  std::unique_ptr<Search> search = ParseByCommand(std::move(index), args, round);
-  search->format_ = format;
-  return search;
+  return ParseByCommand(std::move(index), args, round);
 } catch (const CommandError& error) {
   return absl::InvalidArgumentError(error.text);
 }

@@ -42,8 +42,6 @@ class Search {
                                                        Round round = {});
   virtual ~Search() = default;
 
-  // Of the index as it was parsed. It can answer only from data in that format.
-  IndexFormat format() const { return format_; }
   // From TIMEOUT, or the default. Never 0.
   virtual uint64_t timeout_ms() const = 0;
   // Whether Reply takes little time for small answers and documents.
@@ -75,7 +73,6 @@ class Search {
 
   std::vector<std::string> demanded_;
   Documents documents_;
-  IndexFormat format_ = IndexFormat::kNumbered;
 };
 
 }  // namespace kindred::search

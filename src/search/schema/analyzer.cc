@@ -131,7 +131,7 @@ void Analyzer::AddJsonField(const Field& field, const Document& document) {
   if (values.empty()) {
     fields_ += static_cast<char>(IndexRow::State::kNull);
   } else if (field.type == FieldType::kVector) {
-    if (nulls > 0 && !values[0].is_array() && !index_.is_legacy()) Fail(kNotAVector);
+    if (nulls > 0 && !values[0].is_array()) Fail(kNotAVector);
     AddJsonVectors(field, values);
     FinishVectors(field, 0);
   } else {
@@ -156,7 +156,6 @@ void Analyzer::AddJsonScalar(const Field& field, const JsonValue& value) {
 // `values` are the components of one vector, or vectors.
 void Analyzer::AddJsonVectors(const Field& field, std::span<const JsonValue> values) {
   if (!values[0].is_array()) return AddVector(field, PackComponents(field.vector.type, values));
-  if (index_.is_legacy()) Fail("several vectors in a field are indexed after `kindred finalize`");
   CheckLimit(values.size(), kFieldVectorsMax, "vectors in a field");
   for (const JsonValue& vector : values) {
     if (!vector.is_array()) Fail(kNotAVector);
@@ -182,7 +181,7 @@ void Analyzer::AddText(const Field& field, std::string_view text) {
     if (!number) FailAbout("Invalid numeric value: '{}'", text);
     AddTerm(NumberTerm(*number));
   } else if (field.type == FieldType::kGeo) {
-    const std::optional<GeoPoint> place = ParsePlace(index_.is_legacy() ? text : Trimmed(text));
+    const std::optional<GeoPoint> place = ParsePlace(Trimmed(text));
     if (!place) FailAbout("Invalid geo string: '{}'", text);
     AddTerm(PlaceTerm(*place));
   } else if (field.type == FieldType::kTag) {
@@ -194,7 +193,7 @@ void Analyzer::AddText(const Field& field, std::string_view text) {
 
 void Analyzer::AddTags(const Field& field, std::string_view text) {
   const auto add = [&](std::string_view tag) {
-    if (!tag.empty() || field.indexes_empty) AddTerm(TagTerm(index_, field, tag));
+    if (!tag.empty() || field.indexes_empty) AddTerm(TagTerm(field, tag));
   };
   if (field.separator == 0) return add(text);
   for (size_t begin = 0; begin <= text.size();) {
@@ -217,7 +216,7 @@ void Analyzer::AddWords(const Field& field, std::string_view text) {
     ++position_;
   });
   // No phrase reaches into the next element of an array.
-  position_ += index_.is_legacy() ? 1 : kElementDistance - 1;
+  position_ += kElementDistance - 1;
 }
 
 void Analyzer::AddTerm(std::string term) {

@@ -19,13 +19,12 @@ std::optional<Catalog> Catalog::Decode(std::string_view bytes) try {
   ByteReader in(bytes);
   for (uint64_t indexes = in.Varint(); indexes > 0; --indexes) {
     const uint64_t id = in.Varint(), revision = in.Varint();
-    const bool lists_keys = in.U8() != 0;
+    in.U8();
     std::vector<std::string_view> args;
     for (uint64_t count = in.Varint(); count > 0 && in.ok(); --count) args.push_back(in.Bytes());
     IndexDefinition index = ParseDefinition(args);
     index.id = id;
     index.revision = revision;
-    index.lists_keys = lists_keys;
     catalog.Add(std::move(index));
   }
   for (uint64_t aliases = in.Varint(); aliases > 0 && in.ok(); --aliases) {
@@ -45,7 +44,7 @@ std::string Catalog::Encode() const {
   for (const Definition& index : indexes_) {
     out.Varint(index->id);
     out.Varint(index->revision);
-    out.U8(index->lists_keys);
+    out.U8(0);
     out.Varint(index->command.size());
     for (const std::string& argument : index->command) out.Bytes(argument);
   }
@@ -86,12 +85,6 @@ absl::Status Catalog::Apply(std::span<const std::string_view> args, uint64_t new
   return absl::OkStatus();
 } catch (const CommandError& error) {
   return absl::InvalidArgumentError(error.text);
-}
-
-void Catalog::SetFormat(uint64_t id, IndexFormat format) {
-  for (Definition& index : indexes_) {
-    if (index->id == id) index = InFormat(index, format);
-  }
 }
 
 absl::StatusOr<Catalog::Definition> Catalog::Find(std::string_view name_or_alias) const {
@@ -146,8 +139,6 @@ void Catalog::Alter(std::span<const std::string_view> args) {
     FailAbout("ERR `{}` is an option, and cannot be a field", first_identifier);
   index->id = old->id;
   index->revision = old->revision + 1;
-  index->lists_keys = old->lists_keys;
-  index->format = old->format;
   *std::ranges::find(indexes_, old) = std::move(index);
 }
 
@@ -170,13 +161,6 @@ void Catalog::SetAlias(std::string_view alias, std::string_view name, bool may_e
   }
   aliases_[std::string(alias)] = name;
   CheckLimit(aliases_.size(), kAliasesMax, "aliases");
-}
-
-Catalog::Definition InFormat(const Catalog::Definition& index, IndexFormat format) {
-  if (index->format == format) return index;
-  auto copy = std::make_shared<IndexDefinition>(*index);
-  copy->format = format;
-  return copy;
 }
 
 }  // namespace kindred::search

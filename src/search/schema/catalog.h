@@ -1,7 +1,7 @@
 // All index definitions and aliases of a cluster.
 //
 //   catalog := count:varint index* count:varint (alias:bytes name:bytes)*
-//   index   := id:varint revision:varint lists_keys:u8 count:varint argument:bytes*
+//   index   := id:varint revision:varint unused:u8 count:varint argument:bytes*
 //
 // The arguments are those of FT.CREATE. The message of a status is a whole RESP error. A plain
 // value, whose copies share the definitions.
@@ -35,7 +35,6 @@ class Catalog {
   // is args[0]. A new index gets `new_id`. An error changes nothing. Deleting the documents for DD
   // is left to the caller.
   absl::Status Apply(std::span<const std::string_view> args, uint64_t new_id);
-  void SetFormat(uint64_t id, IndexFormat format);
 
   absl::StatusOr<Definition> Find(std::string_view name_or_alias) const;
   // Null: there is none.
@@ -59,8 +58,6 @@ class Catalog {
   std::vector<Definition> indexes_;
   std::map<std::string, std::string, std::less<>> aliases_;
 };
-
-Catalog::Definition InFormat(const Catalog::Definition& index, IndexFormat format);
 
 }  // namespace kindred::search
 

@@ -169,7 +169,6 @@ IndexDefinition ParseDefinition(std::span<const std::string_view> args) {
   while (!in.done()) {
     Field field = ParseField(in, index.type);
     if (index.FindField(field.name)) FailAbout("Duplicate field in schema - {}", field.name);
-    index.lists_keys |= field.type == FieldType::kText;
     index.fields.push_back(std::move(field));
     CheckLimit(index.fields.size(), kFieldsMax, "fields");
   }

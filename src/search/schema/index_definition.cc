@@ -23,13 +23,6 @@ std::string_view NameOf(VectorType type) {
   return kNames[static_cast<size_t>(type)];
 }
 
-std::string_view IndexDefinition::NewFeature() const {
-  for (const Field& field : fields) {
-    if (field.vector.type > VectorType::kFloat64) return NameOf(field.vector.type);
-  }
-  return filter == nullptr ? "" : "FILTER";
-}
-
 bool IndexDefinition::Covers(std::string_view key) const {
   return std::ranges::any_of(prefixes, [&](const auto& prefix) { return key.starts_with(prefix); });
 }

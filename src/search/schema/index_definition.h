@@ -17,8 +17,6 @@ class DocumentFilter;
 enum class DocumentType : uint8_t { kHash, kJson };
 enum class FieldType : uint8_t { kTag, kNumeric, kText, kGeo, kVector };
 enum class Metric : uint8_t { kL2, kInnerProduct, kCosine };
-// How a node stores an index (index/index_keys.h). Release 0.3.0 knows only the first.
-enum class IndexFormat : uint8_t { kKeyed, kNumbered };
 enum class VectorType : uint8_t { kFloat32, kFloat64, kFloat16, kBfloat16 };
 
 // As FT.CREATE spells them.
@@ -66,19 +64,15 @@ struct IndexDefinition {
   // Its position in `fields`.
   std::optional<size_t> FindField(std::string_view field_name) const;
   bool IsStopWord(std::string_view word) const;
-  bool is_legacy() const { return format == IndexFormat::kKeyed; }
-  // Names its data on a node, which may have it in both formats. No id has the highest bit.
-  uint64_t data_id() const { return is_legacy() ? id : id | uint64_t{1} << 63; }
-  // Names something in it that release 0.3.0 cannot parse. Empty: there is nothing.
-  std::string_view NewFeature() const;
+  // Names its data on a node. Under the id itself, a data format below 6 has entries of another
+  // layout, which the indexer deletes like those of a dropped index. No id has the highest bit.
+  uint64_t data_id() const { return id | uint64_t{1} << 63; }
 
   uint64_t id = 0;  // never used for another index
   // FT.ALTER raises it and appends fields. All documents must then be indexed again, and the index
   // answers meanwhile.
   uint64_t revision = 0;
   std::vector<std::string> command;  // an FT.CREATE that makes this index
-  // Each node has its own (indexing/indexes.h), so a catalog does not encode it.
-  IndexFormat format = IndexFormat::kNumbered;
 
   std::string name;
   DocumentType type = DocumentType::kHash;
@@ -88,8 +82,6 @@ struct IndexDefinition {
   double score = 1;
   std::optional<std::vector<std::string>> stop_words;  // sorted; nothing: the default ones
   std::vector<Field> fields;
-  // Rows with text are large, so an index that was created with some also lists its keys.
-  bool lists_keys = false;
 };
 
 }  // namespace kindred::search

@@ -45,11 +45,9 @@ std::string PrepareComponents(const VectorOptions& options, std::string_view byt
 
 }  // namespace
 
-std::string TagTerm(const IndexDefinition& index, const Field& field, std::string_view tag) {
-  if (index.is_legacy()) tag = tag.substr(0, kTermBytesMax);
-  std::string term(tag);
-  if (!field.is_case_sensitive) term = index.is_legacy() ? FoldCase(tag) : FullLowerCase(tag);
-  if (!index.is_legacy() && term.size() > kTermBytesMax)
+std::string TagTerm(const Field& field, std::string_view tag) {
+  std::string term = field.is_case_sensitive ? std::string(tag) : FullLowerCase(tag);
+  if (term.size() > kTermBytesMax)
     term.replace(kTermBytesMax, std::string::npos, TermOfBits(Hash64(term)));
   for (size_t at = term.find('\0'); at != std::string::npos; at = term.find('\0', at))
     term.replace(at, 1, kZeroInTag);

@@ -20,9 +20,8 @@
 
 namespace kindred::search {
 
-// In lower case, unless the field is CASESENSITIVE. The legacy format folds the case instead, and
-// has no hash.
-std::string TagTerm(const IndexDefinition& index, const Field& field, std::string_view tag);
+// In lower case, unless the field is CASESENSITIVE.
+std::string TagTerm(const Field& field, std::string_view tag);
 // Up to kTermBytesMax.
 std::string TagOfTerm(std::string_view term);
 // REQUIRES, for both: the text is folded

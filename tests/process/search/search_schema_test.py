@@ -1,11 +1,10 @@
-"""What definitions and documents need of the new index format, before and after `kindred finalize`."""
+"""What definitions and documents need of the stored index."""
 
 import json
 import struct
 
 from indexes import error_of
 from kindred import Cluster, run, wait_until
-from outages import tool
 from released_data import give_released_data
 from snapshots import address, succeeds
 
@@ -16,7 +15,7 @@ def found(client, index, query, vector=b""):
     return client("ft.search", index, query, "nocontent", "params", 2, "v", vector, "dialect", 2)[1:]
 
 
-def test_finalize_corrects_an_index_and_allows_new_definitions(directory):
+def test_all_definitions_work_in_an_old_directory_without_finalize(directory):
     server = give_released_data(Cluster(directory, 1)[0]).start().wait_ready()
     client = server.client()
     client(*f"ft.create i on json prefix 1 j: schema $.user as user tag $.chunks[*].v as v {VECTOR} float32".split())
@@ -25,10 +24,7 @@ def test_finalize_corrects_an_index_and_allows_new_definitions(directory):
     assert found(client, "i", "@user:{weiß}") == [b"j:1"]
     newer = ["ft.create f prefix 1 f: filter @n>1 schema n numeric".split(),
              f"ft.alter i schema add $.w {VECTOR} bfloat16".split()]
-    for command in newer:
-        assert "kindred finalize" in error_of(client, *command)
-    tool("finalize", server)
-    wait_until(lambda: found(client, "i", "@user:{weiss}") == [b"j:2"], 60)
+    assert found(client, "i", "@user:{weiss}") == [b"j:2"]
     assert found(client, "i", "*=>[KNN 5 @v $v]", bytes(4)) == [b"j:2", b"j:1"]
     assert client.pipeline(newer) == ["OK", "OK"]
 

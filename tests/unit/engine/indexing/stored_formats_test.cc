@@ -59,7 +59,7 @@ TEST(IndexBuild, AnAlteredIndexAnswersUnlessANewFieldIsNamed) {
   const auto index = TwoCatalogs()[0].FindById(100);
   const auto answers = [&](uint64_t built_fields, const std::string& query) {
     const std::string args[] = {"FT.SEARCH", "i", query};
-    return IndexBuild{.built_fields = built_fields}.Answers(*index, args);
+    return IndexBuild{.built_fields = built_fields}.CanAnswer(*index, args);
   };
   EXPECT_FALSE(answers(0, "*"));
   EXPECT_TRUE(answers(1, "@n:[1 2]"));

@@ -47,7 +47,6 @@ TEST(Catalog, AliasesSurviveTheCodecAndGoWithTheirIndex) {
   EXPECT_EQ(index->id, 9);
   EXPECT_EQ(index->revision, 1);
   EXPECT_EQ(index->FindField("x"), 1);
-  EXPECT_FALSE(index->lists_keys);
   EXPECT_EQ(Apply(catalog, "FT.DROPINDEX j DD"), "");
   EXPECT_TRUE(catalog.aliases().empty());
 }

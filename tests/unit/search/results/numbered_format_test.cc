@@ -1,4 +1,4 @@
-// The numbered format answers as the keyed one does, at a cost that follows blocks and not matches.
+// An index answers as a test of each document does, at a cost that follows blocks and not matches.
 #include "index/numbered_format.h"
 
 #include <gtest/gtest.h>
@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -85,12 +86,14 @@ std::string SkewedText(Random& random, uint64_t words) {
   return text;
 }
 
-class BothFormats {
+// The same documents twice. One world never indexes them, so it tests each directly.
+class BothWays {
  public:
-  BothFormats(uint64_t seed, bool is_json)
+  BothWays(uint64_t seed, bool is_json, bool expires_fields)
       : random_(seed),
         is_json_(is_json),
-        keyed_(Schema(), 2, IndexFormat::kKeyed),
+        expires_fields_(expires_fields),
+        direct_(Schema(), 1),
         numbered_(Schema(), 2) {}
 
   void Step(int changes, double deletions) {
@@ -100,29 +103,29 @@ class BothFormats {
     Mirror();
     UpdateIndex(*numbered_.index(), numbered_.Marked(), snapshot, numbered_.store,
                 numbered_.vectors);
-    keyed_.Index();
+    numbered_.marks.clear();
     for (uint64_t i = random_.Below(10); i > 0; --i) Change(deletions);
     Mirror();
-    numbered_.now_ms = ++keyed_.now_ms;
+    numbered_.now_ms = ++direct_.now_ms;
   }
-  void FlushSome() { numbered_.time_min = keyed_.time_min = keyed_.time - 200; }
+  void FlushSome() { numbered_.time_min = direct_.time_min = direct_.time - 200; }
 
   void Compare() {
-    const std::string info = keyed_.Run({"FT.INFO", "i"});
-    ASSERT_EQ(numbered_.Run({"FT.INFO", "i"}), info.substr(0, info.rfind("1]")) + "2]");
+    ASSERT_EQ(numbered_.Run({"FT.INFO", "i"}), direct_.Run({"FT.INFO", "i"}));
     for (const char* options :
-         {"LIMIT 0 0", "WITHSCORES LIMIT 0 50", is_json_ ? "WITHSCORES" : "WITHSCORES SLOP 2",
-          "WITHSORTKEYS SORTBY n DESC", "WITHSORTKEYS SORTBY h LIMIT 0 50",
-          "WITHSORTKEYS SORTBY t"}) {
+         {"LIMIT 0 0", "WITHSCORES LIMIT 0 50", "WITHSCORES SLOP 2", "WITHSORTKEYS SORTBY n DESC",
+          "WITHSORTKEYS SORTBY h LIMIT 0 50", "WITHSORTKEYS SORTBY t"}) {
+      // The word statistics of an index count an expired field until it is deleted.
+      if (expires_fields_ && std::string_view(options).starts_with("WITHSCORES")) continue;
       const std::string query = Draw(random_.Below(4)), all = std::string("NOCONTENT ") + options;
-      const std::string reply = keyed_.Find(query, all);
+      const std::string reply = direct_.Find(query, all);
       ASSERT_TRUE(reply.starts_with('[')) << query << reply;
       ASSERT_EQ(numbered_.Find(query, all), reply) << query << " " << options;
     }
   }
 
   size_t EntriesAfterDeletingAll() {
-    for (const auto& [key, document] : keyed_.documents) numbered_.Delete(key);
+    for (const auto& [key, document] : direct_.documents) numbered_.Delete(key);
     numbered_.Index();
     return numbered_.store.entries.size();
   }
@@ -135,11 +138,11 @@ class BothFormats {
         is_json_ ? "JSON" : "HASH", is_json_ ? "$." : "");
   }
   void Mirror() {
-    numbered_.documents = keyed_.documents;
-    numbered_.marks = keyed_.marks;
+    numbered_.documents = direct_.documents;
+    numbered_.marks.merge(changed_);
   }
   uint64_t Expiry(double chance) {
-    return random_.Chance(chance) ? keyed_.now_ms + random_.Below(9) : 0;
+    return random_.Chance(chance) ? direct_.now_ms + random_.Below(9) : 0;
   }
   std::string Text(uint64_t words) {
     return SkewedText(random_, 1 + random_.Below(random_.Chance(0.05) ? 150 : words));
@@ -149,7 +152,8 @@ class BothFormats {
     const uint64_t id = random_.Below(700);
     const std::string key =
         id == 0 ? "" : std::to_string(id) + std::string(id % 50 == 0 ? 300 : 0, 'k');
-    if (random_.Chance(deletions)) return keyed_.Delete(key);
+    changed_.insert(key);
+    if (random_.Chance(deletions)) return direct_.Delete(key);
     std::map<std::string, std::string>& fields = fields_[key];
     // In a hash, the array is a failure.
     const std::map<std::string, std::string> drawn = {
@@ -163,12 +167,12 @@ class BothFormats {
       if (random_.Chance(0.05)) fields.erase(name);
     }
     std::string json = "{";
-    Document& document = keyed_.Write(key);
+    Document& document = direct_.Write(key);
     for (const auto& [name, value] : fields) {
-      document.fields.push_back({name, value, Expiry(0.02)});
+      document.fields.push_back({name, value, Expiry(expires_fields_ ? 0.02 : 0)});
       json += fmt::format(R"("{0}":{1}{2}{1},)", name, name == "n" ? "" : "\"", value);
     }
-    if (is_json_) keyed_.Json(key, json + R"("other":1})");
+    if (is_json_) direct_.Json(key, json + R"("other":1})");
     document.expires_ms = Expiry(0.1);
   }
 
@@ -195,17 +199,19 @@ class BothFormats {
   }
 
   Random random_;
-  const bool is_json_;
-  SearchWorld keyed_, numbered_;
+  const bool is_json_, expires_fields_;
+  SearchWorld direct_, numbered_;
+  std::set<std::string> changed_;  // since Mirror
   std::map<std::string, std::map<std::string, std::string>> fields_;
 };
 
-TEST(NumberedFormat, HasTheMatchesScoresAndCountsOfTheKeyedOne) {
+TEST(NumberedFormat, HasTheMatchesScoresAndCountsOfADirectTest) {
   for (uint64_t seed = 1; seed <= 3; ++seed) {
-    BothFormats both(seed, /*is_json=*/seed % 3 == 0);
+    BothWays both(seed, /*is_json=*/seed == 3, /*expires_fields=*/seed == 1);
     for (int step = 0; step < 40; ++step) {
       both.Step(step % 3 == 0 ? 400 : 20, step / 10 == 1 ? 0.9 : 0.1);
       if (step == 34) both.FlushSome();
+      if (step % 2 == 1) continue;
       ASSERT_NO_FATAL_FAILURE(both.Compare()) << "seed " << seed << ", step " << step;
     }
     EXPECT_EQ(both.EntriesAfterDeletingAll(), 0);
@@ -259,6 +265,9 @@ TEST_F(NumberedCost, ABroadQueryLooksUpNoMatchAndEndsInTime) {
 TEST_F(NumberedCost, FollowsTheMostSelectiveCondition) {
   EXPECT_LE(ReadsOf("@id:{700}", "", 2), 3);
   EXPECT_LT(ReadsOf("@all:{x} @n:[0 inf] -@all:{y} @id:{700}", "", 2), 40);
+  EXPECT_LT(ReadsOf("@all:{*y}", "", 0), 20);
+  world_.is_late = true;
+  EXPECT_EQ(world_.Find("@id:{*x}"), "Timeout limit was reached");
 }
 
 TEST_F(NumberedCost, CountingAllVisitsNone) {

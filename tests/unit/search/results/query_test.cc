@@ -196,26 +196,6 @@ TEST(Query, NamesWhatItRefuses) {
   EXPECT_EQ(world.Find(tags + "}"), "ERR the limit of 65536 terms in a query is exceeded");
 }
 
-TEST(Cost, FollowsTheMostSelectiveConditionAndTheChangedTerms) {
-  SearchWorld world("SCHEMA all TAG id TAG n NUMERIC", 1, IndexFormat::kKeyed);
-  for (int i = 0; i < 3000; ++i)
-    world.Hash(std::to_string(i), {"all", "x", "id", std::to_string(i / 2), "n", "1"});
-  world.Index();
-  world.store.reads = world.store.writes = 0;
-  EXPECT_EQ(world.Find("@id:{7}"), "[2 14 15]");
-  EXPECT_EQ(world.store.reads, 2);
-  EXPECT_EQ(world.Find("@all:{x} @n:[0 5] -@all:{y} @id:{7}"), "[2 14 15]");
-  EXPECT_EQ(world.Find("@all:{*y}"), "[0]");
-  EXPECT_LT(world.store.reads, 100);
-
-  world.Hash("14", {"all", "x", "id", "7", "n", "2"});
-  world.Index();
-  EXPECT_EQ(world.store.writes, 3);
-  world.is_late = true;
-  for (const char* query : {"*", "@all:{x}", "@id:{*x}"})
-    EXPECT_EQ(world.Find(query), "Timeout limit was reached");
-}
-
 }  // namespace
 
 }  // namespace kindred::search

@@ -119,12 +119,18 @@ TEST_P(ChangedDocuments, LeaveBothListsOfAHybridSearchFull) {
             "[total_results 1 results [[__key 150 __score 1]] warnings [] execution_time 7]");
 }
 
-TEST_P(ChangedDocuments, AreSortedDuringAnUpgradeToo) {
-  world_.first_round = 0;
-  Meanwhile([this] { Put(101, 1); });
-  EXPECT_EQ(Oldest("0 2"), "[300 101 [n 1] 100 [n 100]]");
-  EXPECT_EQ(world_.Aggregate("WITHCURSOR"),
-            "ERR WITHCURSOR is not supported until all nodes are upgraded");
+TEST(RoundOfVersion30, HasThatVersionsAnswers) {
+  SearchWorld world("SCHEMA s TEXT t TAG SORTABLE", 1);
+  world.Hash("k", {"s", "tea", "t", "Green"});
+  size_t bytes = 0;
+  world.before_merge = [&](Words& answers) { bytes = answers[0].size(); };
+  const std::string reply = world.Find("tea", "WITHSCORES");
+  const size_t with_statistics = bytes;
+  EXPECT_EQ(world.Aggregate("LOAD * GROUPBY 1 @t"), "[1 [t Green]]");
+  world.first_round = 0;
+  EXPECT_EQ(world.Find("tea", "WITHSCORES"), reply);
+  EXPECT_LT(bytes, with_statistics);
+  EXPECT_EQ(world.Aggregate("LOAD * GROUPBY 1 @t"), "[1 [t green]]");
 }
 
 }  // namespace

@@ -82,11 +82,8 @@ struct MapStore final : IndexReader, IndexBatch {
 };
 
 struct SearchWorld {
-  explicit SearchWorld(const std::string& definition, size_t node_count = 3,
-                       IndexFormat format = IndexFormat::kNumbered)
-      : nodes(node_count) {
+  explicit SearchWorld(const std::string& definition, size_t node_count = 3) : nodes(node_count) {
     CHECK(catalog.Apply(Views(Split("FT.CREATE i " + definition)), 1).ok());
-    catalog.SetFormat(1, format);
   }
 
   // A multiple of the usual numbers of nodes, and more than one block of counts.

@@ -29,9 +29,7 @@ struct TwinQuery {
 
 class Twin {
  public:
-  explicit Twin(uint64_t seed, IndexFormat format = IndexFormat::kNumbered) : random_(seed) {
-    world.catalog.SetFormat(1, format);
-  }
+  explicit Twin(uint64_t seed) : random_(seed) {}
 
   void Change() {
     const std::string key = "k" + std::to_string(random_.Below(80));
@@ -175,7 +173,7 @@ class Twin {
 
 TEST(SearchTwin, AgreesAndLeavesNothingBehind) {
   for (uint64_t seed = 1; seed <= 16; ++seed) {
-    Twin twin(seed, seed <= 8 ? IndexFormat::kKeyed : IndexFormat::kNumbered);
+    Twin twin(seed);
     for (int step = 0; step < 120; ++step) {
       twin.Step();
       ASSERT_NO_FATAL_FAILURE(twin.Compare()) << "seed " << seed << ", step " << step;

@@ -292,16 +292,6 @@ TEST_F(Graph, IsBuiltAgainIfItsStoredCopyIsDamaged) {
   EXPECT_EQ(entries.size(), count);
 }
 
-TEST(Vectors, OfTheLegacyFormatAreStoredAsTheLastReleaseReadsThem) {
-  SearchWorld world(kChunks);
-  world.catalog.SetFormat(1, IndexFormat::kKeyed);
-  world.Json("several", "[[0],[1]]");
-  for (int i = 2; i < 1200; ++i) world.Json(std::to_string(i), fmt::format("[[{}]]", i));
-  world.IndexAndLoad();
-  EXPECT_EQ(TwoNearest(world, 0), "[2 2 [d 4] 3 [d 9]]");
-  EXPECT_FALSE(HasGraphToSave(*world.index(), world.vectors));
-}
-
 TEST(HnswGraph, SurvivesEqualAndHugeVectorsAndBeingEmptied) {
   for (const Metric metric : {Metric::kL2, Metric::kInnerProduct}) {
     HnswGraph graph(
