@@ -1,7 +1,9 @@
-// Has the memory of keys' records at hand before their commands, or the messages about them, run. A
-// look-up waits for memory at three places, one after the other: the cache's table, the entry, and
-// the payload if that is open. Commands that run one by one wait one by one; here all keys wait
-// together.
+// CPU prefetching for the record cache. It changes no state and reads no disk: it only saves time.
+//
+// A look-up in the cache has up to three CPU cache misses, each of which depends on the one before:
+// the hash table, the entry, and the value. When a loop knows its next keys, as in a pipeline or a
+// batch of messages, this class prefetches the first step for all of them, then the second, then
+// the third. So the misses of different keys overlap, and the look-ups that follow find their data.
 //
 // A value on the stack of one loop, which holds no stripe's lock.
 #ifndef KINDRED_LOOP_KEY_PREFETCHER_H_
@@ -23,22 +25,23 @@ class KeyPrefetcher {
 
   KeyPrefetcher(Stripes& stripes, const ClusterView& view) : stripes_(stripes), view_(view) {}
 
-  // Beyond the most it is passed over.
+  // Keys beyond kKeysMax are ignored.
   void Add(uint32_t vnode, std::string_view record_key);
-  // `also` may ask for more of each vnode's memory, under the lock of its stripe.
+  // Prefetches for the added keys. `also` may prefetch more for each one's vnode, under the lock of
+  // its stripe.
   void FetchRecords(absl::FunctionRef<void(uint32_t vnode)> also = [](uint32_t) {});
 
  private:
   Stripes& stripes_;
   const ClusterView& view_;
-  size_t count_ = 0;
+  size_t count_ = 0;  // of keys; the members below have an element for each
   std::array<uint32_t, kKeysMax> vnodes_{};
   std::array<const RecordCache*, kKeysMax> caches_{};
-  std::array<RecordCache::Glance, kKeysMax> glances_;
-  absl::InlinedVector<uint32_t, kKeysMax> to_lock_;
+  std::array<RecordCache::Glance, kKeysMax> hashes_;
+  absl::InlinedVector<uint32_t, kKeysMax> stripe_indexes_;
 };
 
-// For a loop over `items` that has come to the i-th: now and then it fetches the next records.
+// To be called in each iteration over `items`. Every kKeysMax-th call prefetches as many keys.
 void PrefetchFrom(size_t i, const auto& items, const auto& key_of, Stripes& stripes,
                   const ClusterView& view) {
   if (i % KeyPrefetcher::kKeysMax != 0) return;

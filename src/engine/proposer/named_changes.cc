@@ -9,13 +9,18 @@
 namespace kindred {
 namespace {
 
-// The further pages of a write get no history. A retry finds the write through their owner.
+// Further pages of a collection get no link in the history. A retry finds the write by its key.
 constexpr size_t kLinkedPagesMax = 256;
 
-// Writes the newest version again, with a new dot and its original write time. Siblings that
-// clients made stay. Of the guarded versions only the newest stays, as it has superseded the rest,
-// which were never acknowledged. An edit also stays under its own dot (see KeepEdits).
-void TakeAsItIs(const Record& base, Guarded::Item* item) {
+// The two helpers decide which versions of the base stay as siblings of the new one (Item::kept).
+// Siblings come from unguarded writes, such as those at W ONE. One that adds or removes elements of
+// a small hash or set is called an *edit*. Commands see the newest version with the edits merged in
+// by element, so a value that they write has *absorbed* those edits (merging/merge_siblings.h).
+
+// Confirms a key: writes its newest version again, with a new dot and its original write time.
+// Siblings that clients made stay. Of the guarded versions only the newest stays, as it supersedes
+// the rest, which were never acknowledged. An edit also stays under its own dot (see KeepEdits).
+void Confirm(const Record& base, Guarded::Item* item) {
   item->change = Change::Delete();
   const Version* newest = Newest(base);
   item->written = kNeverWritten;
@@ -31,13 +36,13 @@ void TakeAsItIs(const Record& base, Guarded::Item* item) {
   }
 }
 
-// If a write is superseded, what it has absorbed is lost with it. So an edit stays as a sibling
-// until a later write finds that a committed version has absorbed it.
-void KeepEdits(const Record& base, bool is_decided, Guarded::Item* item) {
+// This write may reach only a minority and be superseded, and the edits that it has absorbed would
+// be lost with it. So an edit stays as a sibling until a committed version has absorbed it.
+void KeepEdits(const Record& base, bool is_committed, Guarded::Item* item) {
   const Version* const newest = Newest(base);
   for (const Version& edit : base.versions) {
-    if (AncestorOf(edit) == 0) continue;
-    const bool is_safe = is_decided && !newest->IsClients() && HasAbsorbed(ViewOf(*newest), edit);
+    if (AncestorOf(edit) == 0) continue;  // it is no edit
+    const bool is_safe = is_committed && !newest->IsClients() && HasAbsorbed(ViewOf(*newest), edit);
     if (!is_safe && HasAbsorbed({item->change.kind, kNever, item->change.bytes}, edit))
       item->kept.push_back(edit);
   }
@@ -67,7 +72,7 @@ bool NameChanges(const PrimaryDeps& deps, const BaseRecords& base, std::vector<C
   DotClock& clock = deps.clock;
   auto& [message, entries, patches, history] = *named;
   // If the replicas differ, the whole value is sent instead of a delta.
-  const auto travels_in_part = [&](size_t i) {
+  const auto is_sent_as_delta = [&](size_t i) {
     return changes[i].what == Change::What::kDelta && !base.Differs(i);
   };
   // A long string that only gets a new dot is sent as an empty delta.
@@ -75,15 +80,15 @@ bool NameChanges(const PrimaryDeps& deps, const BaseRecords& base, std::vector<C
     return !alone && !base.Differs(i) && base[i].versions.size() == 1 &&
            StringBytesOf(base[i]) > deps.settings.fetched_string_bytes_max;
   };
-  bool in_parts = false;
-  for (size_t i = 0; i < changes.size(); ++i) in_parts = in_parts || travels_in_part(i);
-  // All dots come first: the grant may run out while the values of a large group are completed.
+  bool has_deltas = false;
+  for (size_t i = 0; i < changes.size(); ++i) has_deltas = has_deltas || is_sent_as_delta(i);
   const auto is_changed = [&](size_t i) {
     return !changes.empty() && changes[i].what != Change::What::kNone;
   };
   for (size_t i = 0; i < base.size(); ++i)
-    in_parts = in_parts || (!is_changed(i) && is_long_and_known(i) && !may_mark(i));
+    has_deltas = has_deltas || (!is_changed(i) && is_long_and_known(i) && !may_mark(i));
   const bool names_all = changes.empty() || (!alone && !Sabotaged(deps.settings.rules.mark_reads));
+  // All dots come first: the grant may run out while the values of a large group are completed.
   message.items.reserve(base.size());
   for (size_t i = 0; i < base.size(); ++i) {
     if (!names_all && !is_changed(i)) continue;
@@ -92,19 +97,19 @@ bool NameChanges(const PrimaryDeps& deps, const BaseRecords& base, std::vector<C
     for (const Guarded::Item& unused : message.items) clock.Settle(unused.dot.time, false, 0);
     return false;
   }
-  if (in_parts) patches.reserve(message.items.size());
+  if (has_deltas) patches.reserve(message.items.size());
   for (size_t i = 0; i < base.size(); ++i) {
     const bool changed = is_changed(i);
     if (!names_all && !changed) continue;
     Guarded::Item& item = message.items[entries.size()];
-    if (!changed && (alone || base.Differs(i) || !may_mark(i))) TakeAsItIs(base[i], &item);
+    if (!changed && (alone || base.Differs(i) || !may_mark(i))) Confirm(base[i], &item);
     item.guarded = !alone;
-    if (in_parts) patches.push_back(changed ? changes[i] : item.change);
+    if (has_deltas) patches.push_back(changed ? changes[i] : item.change);
     if (changed) item.change = std::move(changes[i]);
     const bool fits = item.change.Complete(Newest(base[i]));
     CHECK(fits);
     if (changed && !alone) KeepEdits(base[i], !base.Differs(i), &item);
-    if (in_parts && base.Differs(i)) patches.back() = item.change;
+    if (has_deltas && base.Differs(i)) patches.back() = item.change;
     if (!changed && !item.is_marker() && is_long_and_known(i))
       patches.back() = {Change::What::kDelta, Kind::kString, item.change.expires_ms, {}};
     if (!item.is_marker() && (i < kLinkedPagesMax || !IsPageKey(item.key)))
