@@ -17,9 +17,7 @@ constexpr unsigned kDroppedBits = 64 - 8 * kHashBytes;
 // A cursor is the first 28 bits of a hash, followed by a constant tag of 18 bits. That keeps it
 // below 10^14, which Lua and cjson still print exactly.
 //
-// The cursors of earlier releases are whole hashes, and the tag tells the two apart. A scan with
-// such a cursor goes on with whole hashes. A node of such a release takes a tagged cursor for a
-// smaller hash, so it repeats names and skips none.
+// A scan begins anew at a number without the tag, so it may repeat names, but skips none.
 constexpr unsigned kBitsBehindPrefix = 20;
 constexpr unsigned kCursorTagBits = 18;
 constexpr uint64_t kCursorTag = 0x2b5a7;
@@ -81,8 +79,7 @@ void Dictionary::ForEach(absl::FunctionRef<void(const Item&)> visit) {
 uint64_t Dictionary::Scan(uint64_t cursor, uint64_t count,
                           absl::FunctionRef<void(const Item&)> visit) {
   if (cursor >> (64 - kDroppedBits) != 0) return 0;
-  const bool is_whole_hash = cursor != 0 && !IsTaggedCursor(cursor);
-  const uint64_t hash = is_whole_hash ? cursor : cursor >> kCursorTagBits << kBitsBehindPrefix;
+  const uint64_t hash = IsTaggedCursor(cursor) ? cursor >> kCursorTagBits << kBitsBehindPrefix : 0;
   const uint64_t from = tree_.LowerBound(KeyOfHash(hash));
   if (from == tree_.size()) return 0;
   const uint64_t last = from + std::clamp<uint64_t>(count, 1, tree_.size() - from) - 1;
@@ -92,7 +89,7 @@ uint64_t Dictionary::Scan(uint64_t cursor, uint64_t count,
   tree_.Scan(from, to, Tree::Order::kAscending,
              [&](const Tree::Entry& entry) { visit(ItemOf(entry)); });
   if (to == tree_.size()) return 0;
-  return is_whole_hash ? next_hash : next_prefix << kCursorTagBits | kCursorTag;
+  return next_prefix << kCursorTagBits | kCursorTag;
 }
 
 void Dictionary::Put(const Place& place, std::string_view name, std::string_view value) {

@@ -317,22 +317,13 @@ TEST(Dictionary, AScanTellsEveryNameThatStaysOnceWhileOthersComeAndGo) {
   for (int i = 0; i < 300; ++i) EXPECT_EQ(told[std::to_string(i)], 1) << i;
 }
 
-// To an earlier release, a cursor is the least hash that is still to be told.
-TEST(Dictionary, AScanThatChangesBetweenReleasesSkipsNoName) {
+TEST(Dictionary, AScanBeginsAnewAtANumberThatIsNoCursor) {
   StoredTree().Do([](Tree& tree) {
     Dictionary names(tree);
     for (int i = 0; i < 100; ++i) names.Put(names.Find(std::to_string(i)), std::to_string(i), "v");
-    const auto hash_at = [&](uint64_t rank) { return Hash64(names.At(rank).name) >> 16; };
-    for (uint64_t told = 1; told < 100; ++told) {
-      EXPECT_LE(names.Scan(0, told, [](const auto&) {}), hash_at(told));
-      uint64_t next = told;
-      for (uint64_t cursor = hash_at(told - 1) + 1; cursor != 0;) {
-        ASSERT_GT(cursor, hash_at(next - 1));
-        ASSERT_LE(cursor, hash_at(next));
-        cursor = names.Scan(cursor, 7, [&](const auto&) { ++next; });
-      }
-      EXPECT_EQ(next, 100u);
-    }
+    const auto next = [&](uint64_t cursor) { return names.Scan(cursor, 7, [](const auto&) {}); };
+    EXPECT_EQ(next(Hash64(names.At(50).name) >> 16), next(0));
+    EXPECT_GT(next(next(0)), next(0));
   });
 }
 
