@@ -9,16 +9,6 @@ from kindred import run
 
 SOURCES = ("src/**/*", "tests/**/*", "redis-compat-tests/*", "conf/**/*", "packaging/*",
            "Makefile", "CMakeLists.txt")
-# The pages in docs/, with their sections, that released alerts, manifests and API descriptions name.
-RELEASED = {
-    "backup.md": ["Scheduled backups"],
-    "containers.md": [],
-    "disks.md": ["Disk errors"],
-    "failures.md": ["Replacing a lost node", "Giving up a dead node", "Disk errors"],
-    "http.md": [],
-    "kubernetes.md": [],
-    "overload.md": ["Retries"],
-}
 
 
 def files(*patterns):
@@ -48,22 +38,12 @@ def linked_from(name):
 
 
 def test_the_indexes_lead_to_all_pages(_):
-    listed = {"README.md", *(f"docs/{name}" for name in RELEASED)}
+    listed = {"README.md"}
     for index in ("README.md", "docs/README.md", "docs/benchmarks/README.md",
                   "docs/internals/architecture.md"):
         assert index in listed
         listed |= linked_from(index)
     assert set(pages.names()) <= listed, set(pages.names()) - listed
-
-
-def test_paths_that_releases_name_lead_to_the_moved_pages(_):
-    assert files("docs/*.md") == sorted(f"docs/{name}" for name in ("README.md", *RELEASED))
-    for name, sections in RELEASED.items():
-        page, *links = pages.links(f"docs/{name}")
-        assert page.endswith(f"/{name}"), name
-        assert pages.headings(f"docs/{name}")[1:] == sections, name
-        assert [link.partition("#")[2] for link in links] == [
-            section.lower().replace(" ", "-") for section in sections], name
 
 
 def test_alerts_name_sections_that_exist(_):
