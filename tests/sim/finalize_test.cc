@@ -9,6 +9,7 @@
 #include "absl/strings/str_split.h"
 #include "base/upgrade.h"
 #include "command/with.h"
+#include "message/message_version.h"
 #include "tests/sim/sabotage.h"
 #include "tests/sim/upgraded_cluster.h"
 
@@ -32,7 +33,7 @@ TEST(Finalize, ANewNodeUsesTheNewFormatUntilItJoinsAClusterThatDoesNot) {
   const auto bodies = [&] {
     return cluster.world().node(3).store().Scan({Column::kBodies, {}, {}}).size();
   };
-  EXPECT_TRUE(cluster.shared(3).cluster().is_finalized());
+  EXPECT_EQ(cluster.shared(3).cluster().data_format(), kFormatAfterFinalize);
   EXPECT_EQ(cluster.Finalize(3), "");
   EXPECT_EQ(cluster.Formats(), "----");
   cluster.Ask(3, {"set", "key", "value"});
@@ -52,13 +53,18 @@ TEST(Finalize, AClusterKeepsWhatThePreviousReleaseHasFinalized) {
   EXPECT_EQ(cluster.Formats(), "6666");
   for (int i = 0; i < 20; ++i) cluster.Ask(3, {"set", std::to_string(i), "value"});
   for (size_t node : {0, 3}) {
-    EXPECT_FALSE(cluster.shared(node).cluster().is_finalized());
+    EXPECT_EQ(cluster.shared(node).cluster().data_format(), kFormatOfPreviousRelease);
     EXPECT_GT(cluster.world().node(node).store().Scan({Column::kBodies, {}, {}}).size(), 0u);
     EXPECT_EQ(cluster.shared(node).guard().AdmitVersion(kMessageVersion - 1), "");
-    EXPECT_NE(cluster.shared(node).guard().AdmitVersion(kMessageVersion - 2), "");
   }
   EXPECT_EQ(cluster.Finalize(3), "");
   EXPECT_EQ(cluster.Formats(), "7777");
+}
+
+TEST(Finalize, ThePreviousReleaseIsRefusedUnlessItHasFinalizedTheCluster) {
+  UpgradedCluster cluster(1, {});
+  EXPECT_TRUE(cluster.shared(1).guard().AdmitVersion(kMessageVersion - 1).ends_with(kHowToUpgrade));
+  EXPECT_EQ(cluster.shared(1).guard().AdmitVersion(kMessageVersion), "");
 }
 
 TEST(Finalize, ANodeThatWasFinalizedAloneJoinsWithoutFinalizingOthers) {
@@ -111,7 +117,8 @@ TEST(FinalizeSabotage, NewNodesThatJoinOrReplaceCanGoBack) {
     cluster.world().StartNode(2);
     cluster.Wait(2);
     if (!cluster.Joins(2, 3) || !cluster.Joins(3, 4)) return "they have not joined";
-    if (cluster.shared(3).cluster().is_finalized()) return "the joiner counts as finalized";
+    if (cluster.shared(3).cluster().data_format() > kFormatBeforeFinalize)
+      return "the joiner counts as finalized";
     return cluster.UnlessFormatsAre("----");
   };
   EXPECT_TRUE(IsCaughtWithin(2, &Rules::only_founders_finalize, run));
@@ -119,7 +126,7 @@ TEST(FinalizeSabotage, NewNodesThatJoinOrReplaceCanGoBack) {
 
 TEST(FinalizeSabotage, ThePreviousReleaseIsRefusedOnlyAfterwards) {
   const auto run = [](uint64_t seed, const Rules& rules) -> std::string {
-    UpgradedCluster cluster(seed, rules);
+    UpgradedCluster cluster(seed, rules, kFormatOfPreviousRelease);
     const auto admits = [&](size_t node) {
       return cluster.shared(node).guard().AdmitVersion(kMessageVersion - 1).empty();
     };

@@ -24,6 +24,7 @@ from outages import (attempt, field, finalized, for_keys, kill, short_id,  # noq
                      start_empty, tombstones, tool, wait_whole, zoned_cluster)
 from released_data import give_released_data  # noqa: E402
 from released_redis8 import check_redis8, redis8_keys, write_redis8  # noqa: E402
+from storage.released_data_test import unpack  # noqa: E402
 
 RELEASED = ""
 KEYS = 20_000
@@ -452,40 +453,131 @@ def test_search_works_through_either_release(directory: str) -> None:
             assert new(*query.split()) == old(*query.split()), query
 
 
-def upgrade_indexes(directory: str, was_finalized: bool) -> None:
+def roll(cluster: Cluster, binary: str) -> None:
+    for server in cluster:
+        server.kill()
+        server.binary = binary
+        server.start().wait_ready(60.0)
+        cluster.wait_ready(60.0)
+
+
+def unfinalized_cluster(directory: str, documents: int) -> Cluster:
+    """The release runs it, but at the data format of the one before, with that one's indexes."""
     cluster = Cluster(directory)
-    if not was_finalized:
-        give_released_data(cluster[0])
+    give_released_data(cluster[0])
     for server in cluster:
         server.binary = RELEASED
-    first, second, third = cluster.start()
+    with cluster.start()[0].client(timeout=60) as client:
+        client("ft.create", "docs", *indexes.SCHEMA)
+        client.pipeline([indexes.document(i) for i in range(documents)])
+        assert indexes.count(client) == documents and indexes.index_format(cluster[0]) == 1
+    return cluster
+
+
+def check_documents(servers: Any, documents: int) -> None:
+    for server in servers:
+        with server.client(timeout=30) as client:
+            assert indexes.count(client, "@n:[0 inf]") == documents
+            assert client("hget", f"doc:{documents - 1}", "n") == b"%d" % (documents - 1)
+
+
+def test_indexes_go_back_until_finalize(directory: str) -> None:
+    cluster = released_cluster(directory)
+    first, second, third = cluster
     first.client()("ft.create", "docs", *indexes.SCHEMA)
     documents = 0
     for binary in BINARY, RELEASED, BINARY:
         first.client(timeout=60).pipeline([indexes.document(documents + i) for i in range(2000)])
         documents += 2000
-        for server in cluster:
-            server.kill()
-            server.binary = binary
-            server.start().wait_ready(60.0)
-            cluster.wait_ready()
-        assert indexes.count(second.client(timeout=30), "@n:[0 inf]") == documents
-    assert set(map(indexes.index_format, cluster)) == {2 if was_finalized else 1}
+        roll(cluster, binary)
+        check_documents(cluster, documents)
     with indexes.WriteAndSearch(first, second, documents) as load:
         tool("finalize", first)
         third.kill()
         third.start().wait_ready(60.0)
-        wait_until(lambda: set(map(indexes.index_format, cluster)) == {2}, 120)
         load.work(20)
     assert indexes.count(third.client(timeout=30)) == load.documents
 
 
-def test_indexes_go_back_until_finalize_and_are_then_rebuilt_while_they_answer(directory: str) -> None:
-    upgrade_indexes(directory, was_finalized=False)
+def test_an_unfinalized_release_is_told_what_to_do_and_loses_nothing(directory: str) -> None:
+    advice = "bring all nodes to 0.4.0 and run `kindred finalize`"
+    cluster = unfinalized_cluster(directory, 500)
+    first, second, early = cluster
+    assert early.stop() == 0
+    early.binary = BINARY
+    early.start()
+    joiner = Server(os.path.join(directory, "joiner"), free_port(), "--join-timeout", "3")
+    assert joiner.start("--join", f"127.0.0.1:{first.peer_port}").process.wait(30.0) == 1
+    wait_until(lambda: all(advice in server.log_text() for server in (first, early, joiner)))
+    assert field(first, "nodes") == "3" and field(first, "nodes_alive") == "2"
+    assert attempt("finalize", early)[0] == 1
+    first.client()(*indexes.document(500))
+    assert early.stop() == 0
+    early.binary = RELEASED
+    early.start().wait_ready()
+    check_documents(cluster.wait_ready(), 501)
+    tool("finalize", second)
+    wait_until(lambda: finalized(cluster) == {True})
+    roll(cluster, BINARY)
+    check_documents(cluster, 501)
 
 
-def test_indexes_keep_the_format_that_the_release_has_finalized(directory: str) -> None:
-    upgrade_indexes(directory, was_finalized=True)
+def test_an_unfinalized_release_is_upgraded_by_a_full_stop(directory: str) -> None:
+    cluster = unfinalized_cluster(directory, 500)
+    assert cluster.stop() == [0] * 3
+    for server in cluster:
+        server.binary = BINARY
+    check_documents(cluster.restart(), 500)
+    assert set(map(indexes.index_format, cluster)) == {2}
+    tool("finalize", cluster[0])
+
+
+def test_a_rebuild_that_the_release_has_begun_is_finished(directory: str) -> None:
+    cluster = unfinalized_cluster(directory, 20_000)
+    first, second, early = cluster
+    tool("finalize", early)
+    assert indexes.index_format(early) == 1, "it has not finished"
+    early.kill()
+    early.binary = BINARY
+    with indexes.WriteAndSearch(first, second, 20_000) as load:
+        early.start().wait_ready(60.0)
+        cluster.wait_ready(60.0)
+        load.work(20)
+    check_documents(cluster, load.documents)
+
+
+def test_a_member_that_was_given_up_long_ago_holds_no_version_back(directory: str) -> None:
+    """The release assumes version 30 for that member, although it is finalized."""
+    cluster = Cluster(unpack(directory, "582d6cf2-cluster"))
+    members = cluster.servers = cluster[:2]
+    for server in members:
+        server.binary = RELEASED
+        server.start("--join", ",".join(f"127.0.0.1:{seed.peer_port}" for seed in members))
+    old, new = (server.wait_ready(60.0) for server in members)
+    ids = {line[3:11] for line in info(old, "nodes").values() if line.startswith("id=")}
+    [lost] = ids - set(map(short_id, members))
+    wait_until(lambda: attempt("give-up", old, lost)[0] == 0, 30.0)
+    wait_until(lambda: attempt("finalize", old)[0] == 0, 30.0)
+    old.client().pipeline([("ft.create", "docs", *indexes.SCHEMA), *map(indexes.document, range(50))])
+    assert finalized(members) == {True} and protocols(members) == {"30"}
+    for server, protocol in (new, "31"), (old, "32"):
+        assert server.stop() == 0
+        server.binary = BINARY
+        server.start().wait_ready(60.0)
+        check_documents(members, 50)
+        wait_until(lambda p=protocol: protocols(members) == {p})
+
+
+def test_both_releases_found_a_cluster_that_the_release_counts_as_finalized(directory: str) -> None:
+    for number in range(4):  # either may be the founder
+        os.mkdir(os.path.join(directory, str(number)))
+        cluster = Cluster(os.path.join(directory, str(number)), 2)
+        cluster[number % 2].binary = RELEASED
+        for server in cluster:
+            server.start("--join", ",".join(f"127.0.0.1:{seed.peer_port}" for seed in cluster))
+        cluster.wait_ready()
+        wait_until(lambda c=cluster: {field(server, "finalized_format") for server in c} == {"6"})
+        cluster.stop()
 
 
 def test_an_index_has_what_the_release_has_written(directory: str) -> None:

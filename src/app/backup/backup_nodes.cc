@@ -27,6 +27,7 @@ absl::Status BackupNodes::Find(const std::string& address) {
   if (!info.ok()) return info.status();
   if (FieldOf(*info, "cluster_port").empty())
     return absl::InvalidArgumentError(client->name() + " is not a Kindred server");
+  if (absl::Status status = CheckRelease(*info, client->name()); !status.ok()) return status;
   is_cluster_port_ = NumberOf(*info, "cluster_enabled") != 0;
   identity_ = ClusterIdentity::FromInfo(*info);
   nodes_ = {*named};

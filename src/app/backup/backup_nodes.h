@@ -37,7 +37,7 @@ class BackupNodes {
 
  private:
   absl::StatusOr<RedisClient> Connect(const HostAndPort& address, int reply_ms = kReplyMs) const;
-  // Without those that are down, and the errors of older releases.
+  // Without those that are down, and without errors.
   std::vector<RedisClient::Reply> AskAll(const std::vector<std::string>& words) const;
 
   const ConnectionOptions connection_;

@@ -17,7 +17,6 @@ class DownloadPace {
  public:
   using Duration = std::chrono::microseconds;
   static constexpr int64_t kFull = 100;
-  static constexpr int64_t kOfOldNodes = 25;  // which tell none
 
   struct Step {
     size_t records = 0;
@@ -35,7 +34,7 @@ class DownloadPace {
  private:
   bool is_far() const;
 
-  int64_t percent_ = kOfOldNodes;
+  int64_t percent_ = 25;                 // until the nodes have told theirs
   Duration quickest_ = Duration::max();  // page
   Duration lead_{};                      // over the floor
   int64_t floor_records_ = 0;            // that a page needs to keep up with it

@@ -96,12 +96,12 @@ class Download {
     const auto functions = client_.AskText({"FUNCTION", "DUMP"});
     if (!functions.ok()) return functions.status();
     const auto users = source.with_users ? AskForUsers() : std::string();
-    const auto indexes = source.with_keys ? AskForIndexes() : std::string();
+    const auto indexes =
+        source.with_keys ? client_.AskText({"KINDRED", "SNAPSHOT", "INDEXES"}) : std::string();
     absl::Status status = users.status();
     status.Update(indexes.status());
     only_collections_ = source.only_collections;
     wanted_ = source.slots;
-    asks_headers_ = file_.has_base() && KnowsHeaders();
     if (status.ok() && source.with_keys) status = Begin(source.is_partial);
     while (status.ok() && source.with_keys && slot_ < kSlots) {
       status = IsSkipped(slot_) ? KeepSlot() : CopyPage();
@@ -152,16 +152,6 @@ class Download {
     for (size_t i = 0; i < (*reply)->elements; ++i)
       lines.append(StringIn(*(*reply)->element[i])).append("\n");
     return lines;
-  }
-
-  // Release 0.2.0 has none, and answers with an ERR.
-  absl::StatusOr<std::string> AskForIndexes() {
-    const auto reply = client_.Ask({"KINDRED", "SNAPSHOT", "INDEXES"});
-    if (!reply.ok()) return reply.status();
-    std::string text(StringIn(**reply));
-    if ((*reply)->type == REDIS_REPLY_STRING) return text;
-    if (text.starts_with("ERR")) return std::string();
-    return absl::UnavailableError(fmt::format("{} answers: {}", client_.name(), text));
   }
 
   absl::Status Begin(bool is_partial) {
@@ -216,10 +206,10 @@ class Download {
   }
 
   absl::Status CopyPage() {
-    std::vector<std::string> words = {"KINDRED", "SNAPSHOT", asks_headers_ ? "HEADERS" : "NEXT",
+    std::vector<std::string> words = {"KINDRED", "SNAPSHOT", file_.has_base() ? "HEADERS" : "NEXT",
                                       std::to_string(pace_.page_records())};
     for (until_ = std::max(until_, slot_ + 1); until_ < kSlots && !IsSkipped(until_);) ++until_;
-    // Older nodes know no range, and tell no digests.
+    // Without a range, a node goes on from its last page.
     if (until_ < kSlots || (slot_ > 0 && IsSkipped(slot_ - 1)))
       words.insert(words.end(), {std::to_string(slot_), std::to_string(until_)});
     return Copy(words);
@@ -238,21 +228,14 @@ class Download {
     return absl::UnavailableError(client_.name() + " has lost a part of the snapshot");
   }
 
-  // Before BEGIN this fails either way, but for its syntax only up to 0.3.0.
-  bool KnowsHeaders() {
-    const auto reply = client_.Ask({"KINDRED", "SNAPSHOT", "HEADERS", "1"});
-    return reply.ok() && StringIn(**reply).ends_with("has no snapshot");
-  }
-
   absl::Status Copy(const std::vector<std::string>& words) {
     const auto begun = TimeOn(CLOCK_MONOTONIC), cpu_before = TimeOn(CLOCK_THREAD_CPUTIME_ID);
     const auto reply = Ask(words, "TRYAGAIN");
     if (!reply.ok()) return reply.status();
-    if ((*reply)->elements < 2) return Malformed();
+    if ((*reply)->elements < 3) return Malformed();
     DownloadPace::Step step{.asking = TimeOn(CLOCK_MONOTONIC) - begun};
     slot_ = (*reply)->element[0]->integer;
-    step.percent =
-        (*reply)->elements > 2 ? (*reply)->element[2]->integer : DownloadPace::kOfOldNodes;
+    step.percent = (*reply)->element[2]->integer;
     const std::string_view page = StringIn(*(*reply)->element[1]);
     const std::string_view outlines = (*reply)->elements > 3 ? StringIn(*(*reply)->element[3]) : "";
     absl::Status status = file_.owed().empty() ? AddPage(page, outlines, &step.records)
@@ -330,7 +313,6 @@ class Download {
   SnapshotSummary summary_;
   DigestsOfSlots digests_ = DigestsOfSlots(kSlots);
   bool only_collections_ = false;
-  bool asks_headers_ = false;
   std::vector<bool> wanted_;  // see SnapshotSource::slots
   std::string_view unfinished_;
   std::string lack_;  // see kPartialEntry

@@ -66,7 +66,7 @@ milliseconds NodeWatch::pause() const { return is_nearly_full_ ? kLookOftenEvery
 
 void NodeWatch::CheckUpgrade() {
   const uint8_t format = shared_.cluster().data_format();
-  const bool was_finalized = std::exchange(is_finalized_, format == kFormatAfterFinalize);
+  const bool was_finalized = std::exchange(is_finalized_, format >= kFormatAfterFinalize);
   if (is_finalized_) {
     if (!was_finalized)
       Log(LogLevel::kNotice, "the cluster is finalized at data format {}", format);
@@ -77,8 +77,8 @@ void NodeWatch::CheckUpgrade() {
   if (now < tell_upgrade_at_) return;
   tell_upgrade_at_ = now + kTellUpgradeEvery;
   Log(LogLevel::kNotice,
-      "the upgrade is not finalized, so nodes can go back to the previous release; `kindred "
-      "finalize` ends that, and enables {}",
+      "the upgrade is not finalized; when no node is to go back to an earlier release, run "
+      "`kindred finalize`, which enables {}",
       FinalizeEnables(format));
 }
 

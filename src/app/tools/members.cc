@@ -38,6 +38,12 @@ std::vector<Member> ParseMembers(std::string_view text) {
   return members;
 }
 
+absl::Status CheckRelease(std::string_view info, const std::string& name) {
+  if (!FieldOf(info, "finalized_format").empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      name + " runs a release before 0.4.0: use the `kindred` of that release");
+}
+
 absl::StatusOr<RedisClient> ConnectToClusterFace(const HostAndPort& address, int timeout_ms,
                                                  const ConnectionOptions& connection) {
   auto client = connection.Open(address, timeout_ms);
@@ -46,6 +52,7 @@ absl::StatusOr<RedisClient> ConnectToClusterFace(const HostAndPort& address, int
   if (!info.ok()) return info.status();
   const std::string_view field = connection.tls.tls ? "tls_cluster_port" : "cluster_port";
   if (FieldOf(*info, field).empty()) return NoFace(address, "is not a Kindred server");
+  if (absl::Status status = CheckRelease(*info, client->name()); !status.ok()) return status;
   const auto port = static_cast<int>(NumberOf(*info, field));
   if (port == 0) {
     return NoFace(address, connection.tls.tls

@@ -30,6 +30,9 @@ absl::StatusOr<RedisClient> ConnectToClusterFace(const HostAndPort& address, int
 // Of the cluster of the node with this cluster face, and itself.
 absl::StatusOr<std::vector<Member>> AskForMembers(RedisClient& face);
 
+// Fails if the node with this INFO is older than the subcommands support.
+absl::Status CheckRelease(std::string_view info, const std::string& name);
+
 }  // namespace kindred
 
 #endif  // KINDRED_TOOLS_MEMBERS_H_

@@ -46,7 +46,7 @@ struct NodeRow : Member {
   int64_t dead_s = 0;                          // so long no node has heard of it
   std::optional<int64_t> remove_dead_after_s;  // its setting, if it has answered
   std::string version;                         // empty if it has not answered
-  std::string commit;                          // also empty before 0.2.0
+  std::string commit;                          // likewise
   std::string peer_tls;                        // as INFO tells it,
   std::string peer_tls_trouble;                // and this
   std::vector<std::string> unsafe_lines;       // of its configuration, as sentences
@@ -69,7 +69,7 @@ struct ClusterStatus {
   int64_t blocked_by_move = 0;         // vnodes
   std::set<std::string> broken_links;  // as INFO tells them
   std::vector<std::string> sites;      // likewise
-  std::optional<bool> is_finalized;    // releases before 0.4.0 do not tell
+  bool is_finalized = true;
   std::string finalize_enables;
   std::pair<int64_t, bool> upgrade_rank;  // of the member that has told these two
 };
@@ -171,7 +171,7 @@ void NoteSites(std::string_view info, ClusterStatus* status) {
 void NoteUpgrade(std::string_view info, ClusterStatus* status) {
   const std::string finalized = FieldOf(info, "upgrade_finalized");
   const std::pair<int64_t, bool> rank(NumberOf(info, "peer_protocol"), finalized == "1");
-  if (finalized.empty() || rank < status->upgrade_rank) return;
+  if (rank < status->upgrade_rank) return;
   status->upgrade_rank = rank;
   status->is_finalized = finalized == "1";
   status->finalize_enables = FieldOf(info, "finalize_enables");
@@ -258,16 +258,12 @@ absl::StatusOr<ClusterStatus> AskCluster(const HostAndPort& address,
   const auto suspensions = face->Ask({"KINDRED", "EXPIRY"});
   status.is_expiry_suspended = suspensions.ok() && (*suspensions)->elements > 0;
   for (NodeRow& node : status.nodes) AskNode(connection, &node, &status);
-  auto shards = face->Ask({"KINDRED", "PLACEMENT"});
-  const auto error_of = [](const redisReply& reply) {
-    return reply.type == REDIS_REPLY_ERROR ? std::string(StringIn(reply)) : std::string();
-  };
-  // Releases without that command list the replicas in their shards.
-  if (shards.ok() && error_of(**shards).starts_with("ERR"))
-    shards = face->Ask({"CLUSTER", "SHARDS"});
+  const auto shards = face->Ask({"KINDRED", "PLACEMENT"});
   if (!shards.ok()) return shards.status();
-  if (const std::string error = error_of(**shards); !error.empty())
-    return absl::FailedPreconditionError("the replicas cannot be listed: " + error);
+  if ((*shards)->type == REDIS_REPLY_ERROR) {
+    return absl::FailedPreconditionError(
+        fmt::format("the replicas cannot be listed: {}", StringIn(**shards)));
+  }
   CountSlots(**shards, &status);
   // The placement does not show the majorities that a move needs.
   if (status.is_moving && !FieldOf(*info, "vnodes_without_majority").empty() && status.vnodes > 0) {
@@ -448,10 +444,10 @@ void Print(const ClusterStatus& status) {
   PrintQuorumWarnings(status.nodes);
   PrintUnsafeLines(status.nodes);
   PrintPeerTls(status.nodes);
-  if (!status.is_finalized.value_or(true)) {
+  if (!status.is_finalized) {
     fmt::print(
-        "\nThe upgrade is not finalized, so nodes can go back to the previous release.\n"
-        "When all run the new one, `kindred finalize` ends that, and enables\n{}.\n",
+        "\nThe upgrade is not finalized. When all nodes run the new release and none is to\n"
+        "go back, run `kindred finalize`. It enables\n{}.\n",
         status.finalize_enables);
   }
   fmt::print("{}", NextStepText(OutageOf(status)));
@@ -500,16 +496,15 @@ void PrintJson(const ClusterStatus& status) {
                      {"version", or_null(node.version)},
                      {"commit", or_null(node.commit)}});
   }
-  const Json json = {
-      {"epoch", status.epoch},
-      {"replicas", status.replicas},
-      {"vnodes", status.vnodes},
-      {"vnodes_without_majority", VnodesOf(status.slots_without_majority, status)},
-      {"moving", status.is_moving},
-      {"broken_links", status.broken_links.size()},
-      {"upgrade_finalized", status.is_finalized.has_value() ? Json(*status.is_finalized) : Json()},
-      {"finalize_enables", or_null(status.finalize_enables)},
-      {"nodes", nodes}};
+  const Json json = {{"epoch", status.epoch},
+                     {"replicas", status.replicas},
+                     {"vnodes", status.vnodes},
+                     {"vnodes_without_majority", VnodesOf(status.slots_without_majority, status)},
+                     {"moving", status.is_moving},
+                     {"broken_links", status.broken_links.size()},
+                     {"upgrade_finalized", status.is_finalized},
+                     {"finalize_enables", or_null(status.finalize_enables)},
+                     {"nodes", nodes}};
   PrintObject(json);
 }
 

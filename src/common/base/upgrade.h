@@ -10,9 +10,8 @@ namespace kindred {
 
 // Of a cluster that was never finalized.
 inline constexpr uint8_t kFormatBeforeFinalize = 5;
-// What release 0.4.0 finalizes. It also has kFormatOfHeaders (store/keys.h).
+// What release 0.4.0 finalizes: kFormatOfHeaders (store/keys.h). A rolling upgrade starts here.
 inline constexpr uint8_t kFormatOfPreviousRelease = 6;
-inline constexpr uint8_t kFormatOfNumberedIndexes = 6;
 // What this release finalizes.
 inline constexpr uint8_t kFormatAfterFinalize = 7;
 inline constexpr uint8_t kFormatOfKeyedTokens = 7;
@@ -24,7 +23,7 @@ inline constexpr uint8_t kFormatOfDatabaseRules = 7;
 inline std::string FinalizeEnables(uint8_t format) {
   if (format >= kFormatAfterFinalize) return {};
   std::string text = "data format 7 (";
-  if (format < kFormatOfPreviousRelease) text += "headers beside large records, faster indexes, ";
+  if (format < kFormatOfPreviousRelease) text += "headers beside large records, ";
   return text +
          "imports that suspend expiry, ACL rules by database, context tokens that are tied to "
          "their key, and the refusal of plain links between nodes that have TLS)";

@@ -219,6 +219,8 @@ uint64_t Members::KeysHere() const {
 void Members::Join(Peer seed, const Turn& turn) {
   seed_ = seed;
   join_failure_ = {turn.view->members().size() == 1 && KeysHere() > 0 ? kHoldsKeys : ""};
+  if (join_failure_.why.empty())
+    join_failure_ = ChangeFailure::Transient(deps_.cluster.WhyNotToJoin(seed));
   join_state_ = join_failure_.why.empty() ? JoinState::kAsking : JoinState::kRefused;
 }
 

@@ -10,6 +10,7 @@
 #include <set>
 #include <string>
 
+#include "base/upgrade.h"
 #include "cluster/members.h"
 #include "fmt/format.h"
 #include "request/awaited_members.h"
@@ -26,7 +27,7 @@ void Members::OnClusterVersion(Peer from, const ClusterVersion& message) {
 }
 
 std::string Members::Finalize(const Turn& turn) {
-  if (deps_.cluster.is_finalized()) return {};
+  if (deps_.cluster.data_format() >= kFormatAfterFinalize) return {};
   if (std::string why = WhyNotToFinalize(*turn.view); !why.empty()) return why;
   deps_.cluster.Finalize();
   TellMembers(VersionToTell(*turn.view), turn);

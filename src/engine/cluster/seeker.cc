@@ -235,8 +235,7 @@ void Seeker::Count(const FoundTell& tell, const Turn& turn) {
   const std::optional<Topology>& founded = founding_->chosen();
   // Its other members ask this node, and are told. A node that is not in it is taken in later.
   if (!founded.has_value() || !founded->IndexOf(deps_.cluster.self_id()).has_value()) return;
-  const auto is_upgraded = [&](const NodeInfo& node) { return deps_.cluster.IsUpgraded(node.id); };
-  if (std::ranges::all_of(founded->nodes(), is_upgraded)) deps_.cluster.NoteFounding();
+  deps_.cluster.NoteFounding(founded->nodes());
   deps_.cluster.Install(*founded);
   state_ = State::kFounded;
 }

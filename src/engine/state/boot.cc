@@ -220,7 +220,7 @@ KeptTotals LoadKeptOfLife(Store& store, uint64_t life) {
 }
 
 // Release 0.2.0 leaves these entries in place, but does not keep what they promise
-// (maintenance/hint_holders.h; only 0.3.0 reads the second). Nor does it mark keys for the indexes.
+// (maintenance/hint_holders.h). Nor does it mark keys for the indexes.
 void ForgetAfterDowngrade(Store& store, uint64_t last_life, Batch* batch) {
   std::string stored;
   if (store.Load(Column::kMeta, kMajoritiesLifeKey, &stored) != Found::kFound ||

@@ -15,10 +15,14 @@
 namespace kindred {
 namespace {
 
-// The highest data format of the release with this version of the peer protocol.
+// What the release with this version of the peer protocol finalizes. 0: the version is unknown.
 uint8_t HighestFormatOf(uint8_t version) {
   if (version >= kMessageVersion) return kFormatAfterFinalize;
-  return version == kMessageVersion - 1 ? kFormatOfPreviousRelease : kFormatBeforeFinalize;
+  return version == kOldestMessageVersion ? kFormatOfPreviousRelease : 0;
+}
+
+std::string NotFinalizedText() {
+  return fmt::format("the cluster was not finalized under 0.4.0: {}", kHowToUpgrade);
 }
 
 }  // namespace
@@ -381,22 +385,23 @@ uint8_t ClusterState::DataFormatLocked() const {
   return is_new_ ? kFormatAfterFinalize : std::max(finalized_format_, kFormatBeforeFinalize);
 }
 
-bool ClusterState::is_finalized() const { return data_format() == kFormatAfterFinalize; }
-
 void ClusterState::Finalize() {
   std::lock_guard lock(mutex_);
   FinalizeLocked(kFormatAfterFinalize);
 }
 
-void ClusterState::NoteFounding() {
+void ClusterState::NoteFounding(std::span<const NodeInfo> founders) {
   std::lock_guard lock(mutex_);
-  formats_to_join_[kSelf] = is_new_ ? kFormatAfterFinalize : finalized_format_;
+  uint8_t format = is_new_ ? kFormatAfterFinalize : finalized_format_;
+  for (const NodeInfo& node : founders) {
+    if (node.id != self_.id)
+      format = std::min(format, HighestFormatOf(peer_versions_.ToldBy(node.id)));
+  }
+  formats_to_join_[kSelf] = format;
 }
 
 void ClusterState::OnFinalizedFormat(Peer from, uint8_t format) {
-  if (format <= kFormatBeforeFinalize || format > kFormatAfterFinalize ||
-      Sabotaged(deps_.settings.rules.learn_finalized))
-    return;
+  if (format > kFormatAfterFinalize || Sabotaged(deps_.settings.rules.learn_finalized)) return;
   std::lock_guard lock(mutex_);
   if (view_->is_alone()) {
     formats_to_join_[from] = format;
@@ -406,13 +411,23 @@ void ClusterState::OnFinalizedFormat(Peer from, uint8_t format) {
 }
 
 std::string ClusterState::WhyTooOld(uint8_t version) const {
-  const uint8_t format = data_format();
-  if (format <= HighestFormatOf(version) || Sabotaged(deps_.settings.rules.refuse_old_release))
-    return {};
+  if (version >= kMessageVersion || Sabotaged(deps_.settings.rules.refuse_old_release)) return {};
+  std::lock_guard lock(mutex_);
+  const uint8_t format = DataFormatLocked();
+  if (format < kFormatOfPreviousRelease) return has_joined_ ? "" : NotFinalizedText();
+  if (format <= HighestFormatOf(version)) return {};
   return fmt::format(
       "the cluster is finalized at data format {}, which a node of peer protocol {} cannot use: "
       "start that node with the release that the members run",
       format, version);
+}
+
+// A seed that is alone tells no format.
+std::string ClusterState::WhyNotToJoin(Peer seed) const {
+  std::lock_guard lock(mutex_);
+  const auto told = formats_to_join_.find(seed);
+  if (told == formats_to_join_.end() || told->second >= kFormatOfPreviousRelease) return {};
+  return peer_versions_.ToldBy(peer_ids_[seed]) == kOldestMessageVersion ? NotFinalizedText() : "";
 }
 
 void ClusterState::FinalizeLocked(uint8_t format) {
@@ -428,6 +443,7 @@ void ClusterState::FinalizeLocked(uint8_t format) {
 // Only members count, because a seed may belong to another cluster. A node that was finalized
 // while it was alone does not finalize the cluster that it joins.
 void ClusterState::EnterClusterLocked(Batch* batch) {
+  has_joined_ = !formats_to_join_.contains(kSelf);
   finalized_format_ = 0;
   if (is_new_ && Sabotaged(deps_.settings.rules.only_founders_finalize))
     finalized_format_ = kFormatAfterFinalize;

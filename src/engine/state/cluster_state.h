@@ -12,6 +12,7 @@
 #include <mutex>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -79,13 +80,15 @@ class ClusterState {
   bool is_new() const;
   // The highest format that may be used (base/upgrade.h). Features ask for this.
   uint8_t data_format() const;
-  bool is_finalized() const;  // at this release's format
   void Finalize();
-  // If this node is new, the cluster that it is about to found starts finalized.
-  void NoteFounding();
+  // If this node is new, the cluster that it is about to found starts finalized, at the highest
+  // format that all `founders` can use.
+  void NoteFounding(std::span<const NodeInfo> founders = {});
   void OnFinalizedFormat(Peer from, uint8_t format);
-  // Why a node of this peer protocol cannot use the data format; empty: it can.
+  // Why a node of this peer protocol cannot run beside this one at the cluster's data format, and
+  // why this node cannot run in the cluster of `seed`. Empty: it can.
   std::string WhyTooOld(uint8_t version) const;
+  std::string WhyNotToJoin(Peer seed) const;
 
   // The members' clocks. A member whose clock is off, or that waits, is treated as suspect.
   void OnWallClock(uint64_t wall_ms, uint64_t now_ms);  // this node's own
@@ -173,6 +176,7 @@ class ClusterState {
   uint8_t version_to_join_ = 0;  // of the cluster that this node is about to join
   uint8_t finalized_format_;
   bool is_new_;
+  bool has_joined_ = false;  // since it started; it may not have been told the format yet
   std::map<Peer, uint8_t> formats_to_join_;  // as told while this node is alone
   Liveness liveness_;
   std::vector<ClusterView::Cut> cuts_;

@@ -129,8 +129,7 @@ struct ClientFilter {
 };
 
 // Each start of a node counts its client ids up from a random one of 2^52 numbers, so nodes need no
-// agreement to keep them apart. Ids stay below 2^53, where a double holds them exactly, and above
-// those of release 0.3.0, which counts from 1.
+// agreement to keep them apart. Ids stay below 2^53, where a double holds them exactly.
 constexpr uint64_t FirstClientId(uint64_t random) { return (uint64_t{1} << 40) + (random >> 12); }
 
 // Any thread; one lock.

@@ -7,8 +7,8 @@
 //   "report " ...                session/node_report.h
 //   any other text               a type of CLIENT LIST (empty: any), for the named clients
 //
-// Release 0.3.0 takes the first three for the last. So their answers begin with "+", and an answer
-// without that counts as none.
+// The answers to the first three begin with "+". One without that means that the member has not
+// understood the question.
 //
 // Any thread.
 #ifndef KINDRED_SESSION_MEMBER_QUESTIONS_H_

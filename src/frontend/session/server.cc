@@ -629,7 +629,7 @@ void Server::FillCluster(InfoFacts* facts) {
   facts->node_id = shared_.cluster().self_id();
   facts->epoch = view->epoch();
   facts->cluster_peer_version = view->peer_version();
-  facts->is_finalized = shared_.cluster().is_finalized();
+  facts->is_finalized = view->data_format() >= kFormatAfterFinalize;
   facts->data_format = view->data_format();
   if (shared_.cluster().finalized_format() != 0)
     facts->slots_to_migrate = shared_.stripes().slots_to_split();

@@ -269,7 +269,6 @@ Transaction::Step Transaction::StepOf(size_t index) const {
 }
 
 void Transaction::PlanWatch(size_t from, const ClusterView& view) {
-  reads_outlines_ = view.peer_version() >= kOutlinesVersion;
   std::map<uint16_t, std::vector<size_t>> by_slot;
   for (size_t i = from; i < watches.size(); ++i)
     by_slot[view.topology().SlotOf(watches[i].key)].push_back(i);
@@ -293,8 +292,7 @@ void Transaction::FillCompound(Request* compound) {
     record_args_.reserve(step.watched.size());
     for (size_t i : step.watched) {
       record_args_.push_back({RecordRow().name, watches[i].key, kOutlineWord});
-      compound->commands.push_back(
-          {&RecordRow(), Args(record_args_.back()).first(reads_outlines_ ? 3 : 2), watches[i].db});
+      compound->commands.push_back({&RecordRow(), record_args_.back(), watches[i].db});
     }
     return;
   }

@@ -149,7 +149,6 @@ class Transaction {
 
   absl::flat_hash_set<std::pair<std::string, uint8_t>> watched_keys_;  // With their databases.
   size_t watched_bytes_ = 0;                                           // Of their names.
-  bool reads_outlines_ = false;                                        // WATCH needs no values.
   std::vector<std::array<std::string_view, 3>> record_args_;  // Of the compound that is made.
 };
 

@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "message/message_version.h"
+#include "topology/vacancy.h"
 
 namespace kindred {
 namespace {
@@ -33,7 +34,7 @@ uint8_t PeerVersions::Lowest(const Topology& topology, std::string_view self_id,
                              uint8_t oldest) const {
   uint8_t lowest = kMessageVersion;
   for (const NodeInfo& node : topology.nodes()) {
-    if (node.id == self_id) continue;
+    if (node.id == self_id || IsVacancy(node)) continue;
     const auto found = by_node_.find(node.id);
     lowest = std::min(lowest, found == by_node_.end() ? oldest : std::max(oldest, found->second));
   }

@@ -34,6 +34,7 @@ class PeerVersions {
 
   // The lowest version of the members, and at most this node's own. A member that was never linked
   // to counts as `oldest`. So does an even older one, which cannot link until it is upgraded.
+  // One that was given up does not count.
   uint8_t Lowest(const Topology& topology, std::string_view self_id, uint8_t oldest) const;
 
   // What the node's latest link has told since this process started; 0 if it has had none.

@@ -116,10 +116,9 @@ bool Handshake::TakeVersion(std::string_view nonce, std::string* out) {
     Refuse(std::move(why), out);
     return false;
   }
-  Refuse(fmt::format("a node of peer protocol {} links with {} and later, not with {}: "
-                     "upgrade through {}",
+  Refuse(fmt::format("a node of peer protocol {} links with {} and later, not with {}: {}",
                      settings_.message_version, settings_.oldest_message_version, peer_version_,
-                     kOldestLinkedRelease),
+                     kHowToUpgrade),
          out);
   return false;
 }

@@ -4,13 +4,15 @@
 // new version therefore only adds: message types, extensions, and internal commands. The
 // bytes of what exists never change. A node sends what is new only when all members have that
 // version (ClusterView::peer_version).
-// A release has one number: 0.3.0 has 30, 0.4.0 has 31, and 0.5.0 has 32. A node of an earlier
-// release is refused at the handshake. So is one that lacks the cluster's finalized data format.
 //
-// A node of 0.3.0 speaks version 29 to a node that it does not know as a member, and to all until
-// it has learned every member's version, at the latest from this node's first ClusterVersion. It
-// then sends the entries of frames one by one, tells failures by text (routing/legacy_failures.h),
-// and uses _succeed (request/internal_commands.h). It understands version 30 all the while.
+// A release has one number: 0.4.0 has 31, and 0.5.0 has 32. The handshake refuses a node of an
+// earlier release. It refuses one of 0.4.0 unless the cluster has that release's data format
+// (ClusterState::WhyTooOld).
+//
+// A node of 0.4.0 assumes version 30 while it has not learned that of some member. In a finalized
+// cluster that happens just after its founding, and if a member was given up before the upgrade to
+// 0.4.0. The first ClusterVersion from this release ends it, but not for work that has begun. So
+// this release never sends the forms of version 30, but answers those that 0.4.0 can send.
 #ifndef KINDRED_MESSAGE_MESSAGE_VERSION_H_
 #define KINDRED_MESSAGE_MESSAGE_VERSION_H_
 
@@ -20,10 +22,13 @@
 namespace kindred {
 
 inline constexpr uint8_t kMessageVersion = 32;
-// The oldest release that this one links with, and its version. The commit identifies it, because
-// it prints the same version as the release before it.
-inline constexpr std::string_view kOldestLinkedRelease = "0.3.0 (commit 582d6cf2)";
-inline constexpr uint8_t kOldestMessageVersion = 30;
+inline constexpr uint8_t kOldestMessageVersion = 31;
+
+// Ends the refusal of anything older. The logs of both nodes show it.
+inline constexpr std::string_view kHowToUpgrade =
+    "a rolling upgrade starts from a finalized 0.4.0, so put the former release back, bring all "
+    "nodes to 0.4.0 and run `kindred finalize`; or stop all nodes, and start them with the new "
+    "release";
 
 }  // namespace kindred
 

@@ -1,17 +1,20 @@
-"""A node of a release before 0.3.0 is refused at the handshake, whichever side dials. The test
-plays that node; message/handshake_messages.h has the bytes."""
+"""A rolling upgrade starts from a finalized 0.4.0. Anything older is refused at the handshake,
+whichever side dials. The test plays the old node; message/handshake_messages.h has the bytes."""
 
+import os
 import socket
 import struct
+from concurrent.futures import ThreadPoolExecutor
 
-from kindred import SLOWNESS, Server, free_port, info, run, wait_until
+from kindred import SLOWNESS, Cluster, Server, free_port, info, run, run_binary, wait_until
+from released_data import give_released_data
 
 HELLO, WELCOME, PROOF, REFUSAL = 1, 2, 3, 5
 HANDSHAKE_VERSION = 22
 HEADER = struct.Struct(">4sHBH")
 NODE_ID = b"a" * 40
-OLDER, OLDEST_ACCEPTED = (22, 27, 28, 29), 30
-ADVICE = "upgrade through 0.3.0 (commit 582d6cf2)"
+OLDER, OLDEST_ACCEPTED = (22, 27, 28, 29, 30), 31
+ADVICE = "bring all nodes to 0.4.0 and run `kindred finalize`; or stop all nodes"
 TIMEOUT = 20.0 * SLOWNESS
 
 
@@ -44,9 +47,9 @@ def receive(file):
     return kind, file.read(length)
 
 
-def check_answer(server, file, protocol, kind_if_accepted):
+def check_answer(server, file, protocol, kind_if_accepted=None):
     kind, body = receive(file)
-    if protocol == OLDEST_ACCEPTED:
+    if protocol == OLDEST_ACCEPTED and kind_if_accepted:
         assert kind == kind_if_accepted, body
         return
     assert kind == REFUSAL and ADVICE.encode() in body, (protocol, kind, body)
@@ -64,6 +67,21 @@ def test_an_older_node_that_dials_is_told_to_upgrade(directory):
     assert info(server, "kindred")["nodes"] == "1"
 
 
+def test_the_previous_release_is_refused_unless_it_has_finalized_the_cluster(directory):
+    for release, kind_if_accepted in ("582d6cf2", None), ("eda40d59", WELCOME):
+        os.mkdir(f"{directory}/{release}")
+        cluster = Cluster(f"{directory}/{release}", 2)
+        give_released_data(cluster[0], release)
+        cluster.start()
+        cluster.stop()
+        for server in cluster.restart():
+            with socket.create_connection(("127.0.0.1", server.peer_port), TIMEOUT) as link, \
+                    link.makefile("rb") as file:
+                send(link, HELLO, hello(OLDEST_ACCEPTED, free_port()))
+                check_answer(server, file, OLDEST_ACCEPTED, kind_if_accepted)
+        cluster.stop()
+
+
 def test_an_older_node_that_is_dialed_is_told_to_upgrade(directory):
     for protocol in (OLDEST_ACCEPTED, *OLDER):
         with socket.create_server(("127.0.0.1", 0)) as listener:
@@ -76,6 +94,20 @@ def test_an_older_node_that_is_dialed_is_told_to_upgrade(directory):
                 send(link, WELCOME, fields(NODE_ID, nonce(protocol), b""))
                 check_answer(server, file, protocol, PROOF)
             server.kill()
+
+
+def test_the_subcommands_refuse_an_older_node(directory):
+    text = b"kindred_version:0.2.0\r\ncluster_port:1\r\npeer_protocol:30\r\n"
+    for command, *words in ("status",), ("backup", f"{directory}/backups"):
+        with socket.create_server(("127.0.0.1", 0)) as listener, ThreadPoolExecutor() as pool:
+            listener.settimeout(TIMEOUT)
+            ran = pool.submit(run_binary, command, f"127.0.0.1:{listener.getsockname()[1]}", *words)
+            with listener.accept()[0] as link:
+                link.settimeout(TIMEOUT)
+                while link.recv(4096):
+                    link.sendall(b"$%d\r\n%s\r\n" % (len(text), text))
+            code, _, error = ran.result()
+        assert code == 1 and "runs a release before 0.4.0" in error, error
 
 
 run(globals())

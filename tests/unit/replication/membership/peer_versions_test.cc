@@ -4,6 +4,7 @@
 
 #include "message/message_version.h"
 #include "topology/planner.h"
+#include "topology/vacancy.h"
 
 namespace kindred {
 namespace {
@@ -43,6 +44,13 @@ TEST(PeerVersions, TheClusterHasTheLowestVersionOfItsMembers) {
   EXPECT_EQ(lowest("ac"), kMessageVersion) << "b has left";
   versions.Set(MemberId('c'), kPrevious - 1);
   EXPECT_EQ(lowest("ac"), kPrevious) << "c is too old to link";
+}
+
+TEST(PeerVersions, AMemberThatWasGivenUpDoesNotCount) {
+  NodeInfo vacancy;
+  vacancy.id = VacancyIdOf(MemberId('b'));
+  const Topology topology = *PlanJoin(ClusterOf("a"), vacancy);
+  EXPECT_EQ(PeerVersions().Lowest(topology, MemberId('a'), kPrevious), kMessageVersion);
 }
 
 TEST(PeerVersions, TheMembersVersionsAreStoredAndDamageLeavesThemUnknown) {

@@ -267,7 +267,7 @@ TEST(Handshake, ANodeThatIsTooOldIsRefusedAndBothSidesSayWhy) {
   Opening dials(SettingsOf('1'), older), is_dialed(older, SettingsOf('1'));
   for (Opening* opening : {&dials, &is_dialed}) {
     opening->Run();
-    ExpectRefused(*opening, "upgrade through 0.3.0 (commit 582d6cf2)");
+    ExpectRefused(*opening, std::string(kHowToUpgrade));
   }
 }
 

@@ -32,7 +32,7 @@ struct Recording {
   uint8_t version;
   size_t types;  // of messages
 };
-constexpr Recording kRecordings[] = {{30, 100}, {31, 104}};
+constexpr Recording kRecordings[] = {{31, 104}};
 static_assert(kRecordings[0].version == kOldestMessageVersion);
 
 struct RecordedLine {
@@ -147,14 +147,12 @@ TEST(RecordedFrames, EveryReleasedMessageMeansTheSameAndHasTheSameBytes) {
 
 // Of these releases only the hello is kept.
 TEST(RecordedFrames, OlderReleasesAreToldHowToUpgrade) {
-  for (const int version : {22, 27, 29}) {
+  for (const int version : {22, 27, 29, 30}) {
     AccepterHandshake accepter(RecordedNode('2'), std::string(kNonceBytes, 'a'));
     std::string said;
     EXPECT_EQ(accepter.OnBytes(ReadRecording(version).at(0).bytes, &said),
               HandshakeState::kRefused);
-    EXPECT_TRUE(said.ends_with(
-        fmt::format("not with {}: upgrade through 0.3.0 (commit 582d6cf2)", version)))
-        << said;
+    EXPECT_TRUE(said.ends_with(fmt::format("not with {}: {}", version, kHowToUpgrade))) << said;
   }
 }
 
