@@ -11,6 +11,7 @@ import unittest
 TESTS = pathlib.Path(__file__).resolve().parent
 CASES = """
 from pathlib import Path
+from threading import Thread
 from unittest import SkipTest
 from kindred import check_time, run
 
@@ -33,6 +34,15 @@ def test_wrong_and_slow(_):
         test_wrong(_)
     finally:
         test_slow(_)
+
+def test_wrong_in_a_thread(_):
+    thread = Thread(target=test_wrong, args=(_,))
+    thread.start()
+    thread.join()
+
+def test_wrong_in_a_thread_and_slow(_):
+    test_wrong_in_a_thread(_)
+    test_slow(_)
 
 def write_report(folder, name):
     Path(folder, "second").mkdir()
@@ -86,6 +96,10 @@ class Summary(unittest.TestCase):
     def test_a_wrong_result_is_not_retried(self):
         self.expect(summary("test_wrong"), 0, 1, 0)
         self.expect(summary("test_wrong_and_slow"), 0, 1, 0)
+
+    def test_an_error_in_a_thread_fails_its_case(self):
+        self.expect(summary("test_wrong_in_a_thread"), 0, 1, 0)
+        self.expect(summary("test_wrong_in_a_thread_and_slow"), 0, 1, 0)
 
     def test_the_assertion_that_failed_is_repeated(self):
         self.assertIn("assert next(results)", self.expect(summary("test_wrong"), 0, 1, 0))

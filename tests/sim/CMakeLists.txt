@@ -4,7 +4,7 @@ add_library(kindred_sim_world STATIC
   transactions.cc locks.cc steady_clients.cc hinted_writes.cc lincheck.cc lincheck_register.cc
   serializability.cc dependency_graph.cc rest.cc store_history.cc invariants.cc
   world_partitions.cc world_clients.cc local_keys.cc costs.cc exact_clients.cc operator.cc documents.cc)
-target_link_libraries(kindred_sim_world PUBLIC kindred_test_cluster PRIVATE kindred_server)
+target_link_libraries(kindred_sim_world PUBLIC kindred_test_cluster PRIVATE kindred_server GTest::gtest)
 
 if(NOT KINDRED_SANITIZER)
   # As for the server.

@@ -481,8 +481,8 @@ TEST(Runbook, LeadsBackFromWhateverAnOperatorHasDone) {
   const uint64_t first = FromEnvironment("DISASTER_FROM", 1);
   const uint64_t seeds = FromEnvironment("DISASTER_SEEDS", QuickOrFull(12, 40));
   for (uint64_t seed = first; seed < first + seeds; ++seed) {
-    const std::string wrong = RandomOperator(seed).Run();
-    EXPECT_TRUE(wrong.empty()) << "seed " << seed << ": " << wrong;
+    SCOPED_TRACE(seed);
+    EXPECT_EQ(RandomOperator(seed).Run(), "");
   }
 }
 

@@ -16,10 +16,12 @@ namespace {
 class Garbage : public testing::Test {
  protected:
   void Send(std::vector<std::string> args) {
-    op_.world().Command(sent_++ % 3, std::move(args), {}, 1000, [](const std::string& reply) {
+    op_.world().Command(sent_++ % 3, std::move(args), {}, 1000, [this](const std::string& reply) {
       EXPECT_FALSE(reply.starts_with('-')) << reply;
+      ++answered_;
     });
   }
+  void TearDown() override { EXPECT_EQ(answered_, sent_); }
 
   size_t LivePages(size_t node) {
     const auto is_live_page = [](const Entry& entry) {
@@ -38,7 +40,7 @@ class Garbage : public testing::Test {
   }
 
   Operator op_{1, Operator::Servers(3)};
-  size_t sent_ = 0;
+  size_t sent_ = 0, answered_ = 0;
 };
 
 TEST_F(Garbage, TheReaperKeepsUpWithCollectionsThatExpire) {

@@ -1,5 +1,7 @@
 #include "tests/sim/operator.h"
 
+#include <gtest/gtest.h>
+
 #include <algorithm>
 #include <memory>
 #include <utility>
@@ -75,9 +77,18 @@ void Operator::Wait(double seconds) {
 std::string Operator::Ask(size_t node, std::vector<std::string> args,
                           const Consistency& consistency) {
   const auto reply = std::make_shared<std::string>();
+  const TestNode& its_node = world_.node(node);
+  const auto has_died = [&, life = its_node.life()] {
+    return !its_node.up() || its_node.life() != life;
+  };
+  const std::string command = args.front();
   world_.Command(node, std::move(args), consistency, 1000,
                  [reply](const std::string& its) { *reply = its; });
-  WaitUntil([&] { return !reply->empty(); }, 5);
+  // The timeout of a second is renewed while replicas respond.
+  WaitUntil([&] { return !reply->empty() || has_died(); },
+            static_cast<double>(Settings().request_timeouts_max + 1));
+  if (reply->empty() && !has_died())
+    ADD_FAILURE() << "node " << node << " has not answered " << command << Status();
   return *reply;
 }
 

@@ -36,7 +36,7 @@ class Operator {
 
   void Wait(double seconds);
   bool WaitUntil(const std::function<bool()>& is_so, double seconds);
-  // The reply; empty: the node has died.
+  // The reply; empty: the node has died. The test fails if it lives and does not answer.
   std::string Ask(size_t node, std::vector<std::string> args, const Consistency& consistency = {});
   // The error; nothing: no answer.
   std::optional<std::string> Change(size_t node, std::vector<std::string> words);

@@ -131,10 +131,15 @@ bool DoesTheOldNodeCount(const Rules& rules) {
   op.SetCut({0}, {5}, false);
   while (!op.world().IsLinked(5, 0)) op.Wait(0.0001);
   bool is_stale = false;
-  for (const std::string& key : keys)
-    op.world().Command(5, {"get", key}, {}, 1000,
-                       [&](const auto& reply) { is_stale |= reply == kOld; });
+  size_t answered = 0;
+  for (const std::string& key : keys) {
+    op.world().Command(5, {"get", key}, {}, 1000, [&](const auto& reply) {
+      is_stale |= reply == kOld;
+      ++answered;
+    });
+  }
   op.Wait(2);
+  EXPECT_EQ(answered, keys.size());
   return is_stale;
 }
 

@@ -31,6 +31,7 @@ bool SurvivesAPrimaryWithoutItsRoot(const Rules& rules) {
   push.resize(42, std::string(60, 'x'));
   EXPECT_EQ(ask_later(push), ":40\r\n");
   const std::string elements = ask_later({"lrange", "list", "0", "-1"});
+  EXPECT_TRUE(elements.starts_with("*40\r\n")) << elements;
 
   std::string root;
   const uint32_t vnode = LocateKey(world.node(0).node().view().topology(), "list", 0, &root);

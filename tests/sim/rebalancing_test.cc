@@ -22,6 +22,7 @@ class CountingClient {
   }
 
   void Stop() { is_stopped_ = true; }
+  uint64_t rounds() const { return rounds_; }
   bool is_idle() const { return is_idle_; }
   const std::string& wrong() const { return wrong_; }
 
@@ -81,6 +82,7 @@ TEST(Rebalancing, FailsNoRequest) {
     for (const CountingClient& client : clients) {
       EXPECT_EQ(client.wrong(), "");
       EXPECT_TRUE(client.is_idle());
+      EXPECT_GT(client.rounds(), 10u);
     }
   }
 }

@@ -44,13 +44,8 @@ class RollingClients {
     if (random.Chance(0.3)) return pipelines_.Begin(static_cast<uint32_t>(random.Below(6)), node);
     const std::string key = "c" + std::to_string(random.Below(4));
     ++shared_sent_;
-    const auto count = [this](const std::string& reply) { shared_done_ += reply.starts_with(':'); };
-    if (random.Chance(0.5)) {
-      world_.Command(node, {"incr", key}, {}, kRollTimeoutMs, count);
-    } else {
-      world_.Command(node, {"get", key}, {}, kRollTimeoutMs, [](const std::string&) {});
-      ++shared_done_;
-    }
+    world_.Command(node, {random.Chance(0.5) ? "incr" : "get", key}, {}, kRollTimeoutMs,
+                   [this](const std::string& reply) { shared_done_ += !reply.starts_with('-'); });
   }
 
   World& world_;

@@ -50,9 +50,11 @@ class ReturnStory : public Operator {
     EXPECT_EQ(*open, 0);
   }
   void CreateIndex() {
+    const auto reply = std::make_shared<std::string>();
     SubmitSearch(world(), 0, {"ft.create", "i", "schema", "n", "numeric"},
-                 [](const std::string& reply) { EXPECT_EQ(reply, "+OK\r\n"); });
+                 [reply](const std::string& its) { *reply = its; });
     Wait(1);
+    EXPECT_EQ(*reply, "+OK\r\n");
   }
 
   void Miss(Absence absence, const std::function<void()>& writes) {
@@ -250,6 +252,7 @@ TEST(Return, TwoNodesThatReturnTogetherYield) {
   story.Wait(2);
   story.SetCut({3, 4}, {0, 1, 2}, false);
   for (size_t from : {0, 1, 2}) story.world().SetLinkFault(from, 4, {.delay_us = 30'000});
+  ASSERT_TRUE(story.view(4).sync_state(kSelf).is_catching_up);
   for (int ms = 0; story.view(4).sync_state(kSelf).is_catching_up; ++ms) {
     ASSERT_TRUE(story.view(4).sync_state(kSelf).yields);
     ASSERT_LT(ms, 5000);

@@ -79,9 +79,11 @@ TEST(SearchSabotage, AwaitBuild) { EXPECT_TRUE(SearchesFailWithout(&Rules::await
 bool JoinEndsWhileItsIndexerIsBehind(const Rules& rules) {
   Operator op(1, Operator::Servers(3, rules, true));
   op.Wait(1);
+  std::string created;
   SubmitSearch(op.world(), 0, {"ft.create", "i", "schema", "n", "numeric"},
-               [](const std::string& reply) { EXPECT_EQ(reply, "+OK\r\n"); });
+               [&created](const std::string& reply) { created = reply; });
   op.Wait(1);
+  EXPECT_EQ(created, "+OK\r\n");
   op.Join(3, 0);
   EXPECT_TRUE(op.WaitUntil([&] { return op.IsMember(3) && op.view(3).has_to_fill(); }, 5));
   auto& queued = op.world().node(3).shared().stripes().index_backlog().queued;
@@ -162,6 +164,7 @@ class SearchStory : public testing::Test {
     const auto reply = std::make_shared<std::string>();
     SubmitSearch(op_.world(), node, args, [reply](const std::string& its) { *reply = its; });
     op_.WaitUntil([&] { return !reply->empty(); }, 3);
+    EXPECT_NE(*reply, "") << "no reply has come";
     return *reply;
   }
   std::string Count(size_t node) {

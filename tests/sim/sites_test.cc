@@ -56,6 +56,7 @@ class Sites : public testing::TestWithParam<uint64_t> {
   }
   std::string Await(const std::shared_ptr<std::string>& reply) {
     for (took_us_ = 0; reply->empty() && took_us_ < 20 * kOneSecondUs; took_us_ += 100) Pass(100);
+    EXPECT_NE(*reply, "") << "no reply has come";
     return *reply;
   }
   std::string Quorum(size_t node, Words words) {
@@ -69,6 +70,9 @@ class Sites : public testing::TestWithParam<uint64_t> {
   }
   static std::string Bulk(const std::string& text) {
     return "$" + std::to_string(text.size()) + "\r\n" + text + "\r\n";
+  }
+  void RemoveTheQuietKey(const Words& change) {
+    EXPECT_EQ(Quorum(0, change), change[0] == "del" ? ":1\r\n" : "+OK\r\n");
   }
 
   size_t SlowReadsOfAQuietKey() {
@@ -96,7 +100,7 @@ class Sites : public testing::TestWithParam<uint64_t> {
     for (size_t from : {0, 2, 4}) {
       for (size_t to : {3, 5}) world_->SetLinkFault(from, to, {.delay_us = RoundTripUs() + 30'000});
     }
-    Ask(1, Level::LocalQuorum(), {"incr", "n"});
+    EXPECT_EQ(Ask(1, Level::LocalQuorum(), {"incr", "n"}), ":1\r\n");
     const auto one = Send(3, Level::LocalQuorum(), {"get", "n"}),
                other = Send(5, Level::LocalQuorum(), {"get", "n"});
     Pass(kWithinSiteUs);
@@ -122,7 +126,7 @@ class Sites : public testing::TestWithParam<uint64_t> {
       world_->SetLinkFault(1, node, {.drops = true});
       world_->SetLinkFault(node, 1, {.drops = true, .refuses = true});
     }
-    EXPECT_FALSE(Quorum(0, change).starts_with('-'));
+    RemoveTheQuietKey(change);
     return Quorum(1, {"get", "quiet"}) == Bulk("v");
   }
 
@@ -196,7 +200,8 @@ class Sites : public testing::TestWithParam<uint64_t> {
     world_->SetSiteFault(0, {.drops = true});
     bool serves = true;
     for (size_t node : {0, 1}) {
-      EXPECT_FALSE(Local(node, {"get", "{a}k"}).starts_with('-'));
+      const std::string read = Local(node, {"get", "{a}k"});
+      EXPECT_TRUE(read == "$-1\r\n" || read == Bulk("old")) << read;
       serves = Ask(node, Level::LocalQuorum(), {"set", "{a}k", "new"}) == "+OK\r\n" && serves;
     }
     Await(reply);  // or it would go on after the cut, and rightly come last
@@ -288,12 +293,21 @@ TEST_P(Sites, ASetThatBothSitesKeepChangingStaysLocal) {
 
 TEST_P(Sites, ASetThatOutgrowsMergingGoesToThePrimary) {
   Start(2, 6, 6);
+  std::vector<uint64_t> adds_us;
   for (size_t i = 0; i < 40; ++i) {
     ASSERT_EQ(Ask(i % 3 * 2 + 1, Level::LocalQuorum(),
                   {"sadd", "big", std::string(1000, 'x') + std::to_string(i)}),
               ":1\r\n");
+    adds_us.push_back(took_us_);
     ASSERT_EQ(Ask(1, Level::LocalQuorum(), {"scard", "big"}), ":" + std::to_string(i + 1) + "\r\n");
   }
+  // The primary is in the other site, and needs an ack from this one.
+  EXPECT_LT(adds_us.front(), kWithinSiteUs);
+  EXPECT_GE(adds_us.back(), 2 * RoundTripUs());
+  world_->SetSiteFault(0, {.drops = true});
+  EXPECT_EQ(Local(1, {"sadd", "small", "x"}), ":1\r\n");
+  const std::string refusal = Ask(1, Level::LocalQuorum(), {"sadd", "big", "x"});
+  EXPECT_TRUE(refusal.starts_with("-NOQUORUM")) << refusal;
 }
 
 TEST_P(Sites, ALockIsRefusedInASiteThatIsCutOff) {
@@ -328,7 +342,7 @@ TEST_P(Sites, ASiteReadsTheCounterThatItHasIncremented) {
   Start(2, 6, 6);
   EXPECT_EQ(LocalReadAfterACounter(), Bulk("1") + Bulk("1"));
   Start(2, 6, 6, {.await_site = false});
-  EXPECT_NE(LocalReadAfterACounter(), Bulk("1") + Bulk("1"));
+  EXPECT_NE(LocalReadAfterACounter().find("$-1\r\n"), std::string::npos);
 }
 
 TEST_P(Sites, AWriteFromTheHomeSiteTakesOneRoundTrip) {
@@ -366,8 +380,9 @@ TEST_P(Sites, ALongLeaseHasEndedBeforeAWriteOrAFlushIsAnswered) {
     Start(3, 3, 3);
     ASSERT_EQ(SlowReadsOfAQuietKey(), 0u);
     world_->SetSiteFault(2, {.drops = true});
-    EXPECT_FALSE(Quorum(0, change).starts_with('-'));
-    EXPECT_NE(Quorum(2, {"get", "quiet"}), Bulk("v"));
+    RemoveTheQuietKey(change);
+    const std::string read = Quorum(2, {"get", "quiet"});
+    EXPECT_TRUE(read.starts_with("-NOQUORUM")) << read;
   }
 }
 

@@ -13,8 +13,7 @@ namespace kindred {
 namespace {
 
 constexpr size_t kMembersOfSlowCopy = 10'000;  // of 100 bytes: several hundred pages
-constexpr size_t kStallingBytes = 200'000;     // the first write with so much is late
-constexpr uint64_t kStallUs = 2'500'000;
+constexpr size_t kStallingBytes = 200'000;     // the first write with so much is lost
 
 std::string ReplyTo(World& world, size_t node, std::vector<std::string> args) {
   std::string reply;
@@ -24,15 +23,16 @@ std::string ReplyTo(World& world, size_t node, std::vector<std::string> args) {
   return reply;
 }
 
-void DelayAllLinks(World& world, uint64_t delay_us) {
+void CutAllLinks(World& world, bool is_cut) {
   for (size_t from = 0; from < world.size(); ++from) {
     for (size_t to = 0; to < world.size(); ++to) {
-      if (from != to) world.SetLinkFault(from, to, {.delay_us = delay_us});
+      if (from != to) world.SetLinkFault(from, to, {.drops = is_cut});
     }
   }
 }
 
-TEST(SlowCopy, IsStagedInsteadOfRefused) {
+// The copy has to succeed, though all messages are lost for so long.
+uint64_t PagesStagedAfterACut(uint64_t cut_us) {
   WorldOptions options;
   options.calm = options.as_server = true;
   options.nodes = 3;
@@ -41,7 +41,7 @@ TEST(SlowCopy, IsStagedInsteadOfRefused) {
   for (size_t added = 0; added < kMembersOfSlowCopy;) {
     std::vector<std::string> args = {"rpush", "source"};
     while (args.size() < 1002) args.push_back(std::string(100, 'v') + std::to_string(added++));
-    ASSERT_TRUE(ReplyTo(world, 0, args).starts_with(':'));
+    EXPECT_EQ(ReplyTo(world, 0, args), ":" + std::to_string(added) + "\r\n");
   }
   bool has_stalled = false;
   world.on_message = [&](const Message& message) {
@@ -50,13 +50,24 @@ TEST(SlowCopy, IsStagedInsteadOfRefused) {
     EncodeMessage(message, &bytes);
     has_stalled = bytes.size() > kStallingBytes;
     if (!has_stalled) return;
-    DelayAllLinks(world, kStallUs);
-    world.After(1000, [&world] { DelayAllLinks(world, 0); });
+    CutAllLinks(world, true);
+    world.After(cut_us, [&world] { CutAllLinks(world, false); });
   };
-  EXPECT_EQ(ReplyTo(world, 0, {"copy", "source", "copy"}), ":1\r\n");
-  EXPECT_TRUE(has_stalled);
-  EXPECT_EQ(ReplyTo(world, 1, {"lrange", "copy", "0", "-1"}),
-            ReplyTo(world, 1, {"lrange", "source", "0", "-1"}));
+  EXPECT_EQ(ReplyTo(world, 0, {"copy", "source", "copy"}), ":1\r\n") << cut_us;
+  const std::string copy = ReplyTo(world, 1, {"lrange", "copy", "0", "-1"});
+  EXPECT_TRUE(copy.starts_with("*" + std::to_string(kMembersOfSlowCopy) + "\r\n"));
+  EXPECT_TRUE(copy == ReplyTo(world, 1, {"lrange", "source", "0", "-1"}));
+  return world.node(0).shared().counters().staged_pages();
+}
+
+// The transaction outlasts a short cut. The first one that it does not outlast has it staged.
+TEST(SlowCopy, IsStagedInsteadOfRefused) {
+  uint64_t cut_us = 2'500'000;
+  ASSERT_EQ(PagesStagedAfterACut(cut_us), 0u);
+  while (PagesStagedAfterACut(cut_us += 200'000) == 0) {
+    ASSERT_FALSE(HasFailure());
+    ASSERT_LT(cut_us, 20'000'000u) << "it is never staged";
+  }
 }
 
 }  // namespace

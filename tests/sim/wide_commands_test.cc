@@ -97,7 +97,9 @@ std::string WriteUnderASlowGrant(uint64_t seed, const Rules& rules) {
       EXPECT_EQ(bounds.try_emplace({prepare->id, item.vnode}, asked).first->second, asked);
     }
   };
-  return world.Multi({{"incr", world.NextKey(true)}}, 850) == ":1\r\n" ? "" : "no reply in time";
+  const std::string reply = world.Multi({{"incr", world.NextKey(true)}}, 850);
+  EXPECT_FALSE(bounds.empty());
+  return reply == ":1\r\n" ? "" : "no reply in time";
 }
 
 // A command that changes nothing has a majority confirm its base, which takes one round trip.

@@ -186,7 +186,7 @@ def test_no_write_is_lost_with_the_home_site_of_three(directory):
     with SitesCluster(directory, "abc", SMALL) as cluster:
         cluster.set_round_trip(ROUND_TRIP)
         change(cluster, "primary-zone", "b")
-        assert all(site["loss_keeps_majority"] == "1" for site in sites_of(cluster[0]).values())
+        assert [site["loss_keeps_majority"] for site in sites_of(cluster[0]).values()] == ["1"] * 3
         with cluster[1].client() as client:
             assert {ports[0] for ports in owner_ports(client, KEYS)} == {cluster[1].port}
             assert client.pipeline([("incr", key) for key in KEYS]) == [1] * len(KEYS)

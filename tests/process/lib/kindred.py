@@ -19,6 +19,7 @@ import socket
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 import traceback
 from unittest import SkipTest
@@ -402,13 +403,38 @@ def sanitizer_complaint(directory):
     return None
 
 
+@contextlib.contextmanager
+def _watching_threads():
+    """Raises what has ended a thread that was started within. Python would only print it."""
+    errors, earlier, printing = [], set(threading.enumerate()), threading.excepthook
+
+    def note(ended):
+        if ended.thread not in earlier:
+            errors.append(ended.exc_value)
+        printing(ended)
+
+    threading.excepthook = note
+    try:
+        yield
+    except TooSlow:
+        # It has closed the sockets of those threads on its way up.
+        errors[:] = [error for error in errors if not isinstance(error, OSError)]
+        if not errors:
+            raise
+    finally:
+        threading.excepthook = printing
+    if errors:
+        raise errors[0]
+
+
 def _attempt(name, test, is_last):
     """Runs a test once: "ok", "failed", "skipped", or "slow" if it is to be run again."""
     with temporary_directory() as directory:
         begun = time.monotonic()
         try:
             try:
-                test(directory)
+                with _watching_threads():
+                    test(directory)
             except TooSlow as error:
                 # A context is another failure, which was on its way up when the time was checked.
                 if is_last or error.__context__ or sanitizer_complaint(directory):

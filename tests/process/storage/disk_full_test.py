@@ -220,6 +220,7 @@ def test_a_disk_that_is_filled_by_writes(directory):
                 acked[f"key:{number}"] = value
             print(f"    {len(acked)} values of 100 kB, then: {reply}, after {seconds:.2f} s; "
                   f"{disk.free_bytes() // MIB} MiB of {DISK_MIB} are free")
+            assert acked, reply
             assert_refused(reply, seconds)
             for number in range(20):
                 assert_refused(*timed(client, "set", f"more:{number}", os.urandom(100_000)))

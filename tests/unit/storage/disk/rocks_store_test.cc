@@ -127,8 +127,10 @@ TEST_F(RocksStoreTest, AColumnIsReadAtOneMomentWithinEachScansBounds) {
     EXPECT_EQ(KeysIn(snapshot, "b", "d"), "bc");
   });
   Reopen();
+  std::string left;
   store_->ReadColumn(Column::kSearch,
-                     [](ColumnSnapshot& snapshot) { EXPECT_EQ(KeysIn(snapshot, "a", "z"), "ad"); });
+                     [&left](ColumnSnapshot& snapshot) { left = KeysIn(snapshot, "a", "z"); });
+  EXPECT_EQ(left, "ad");
 }
 
 TEST_F(RocksStoreTest, TheFormatNeverFalls) {

@@ -76,7 +76,8 @@ TEST_F(SortedSetPages, IsScannedInStepsOnceItHasBeenLarge) {
   EXPECT_TRUE(Run({"zscan", "z", "0"}).starts_with("*2 $1 0 *256 $2 m0 "));
   Run({"zadd", "z", "0", "more"});
   Run({"zremrangebyrank", "z", "50", "-1"});
-  EXPECT_FALSE(Run({"zscan", "z", "0"}).starts_with("*2 $1 0 "));
+  const std::string step = Run({"zscan", "z", "0"});
+  EXPECT_TRUE(step.starts_with("*2 ") && !step.starts_with("*2 $1 0 ")) << step;
 }
 
 TEST_F(SortedSetPages, RemovingEverythingReadsNoPage) {
