@@ -20,13 +20,14 @@ CAUSE_LINES = 16
 class Summary:
     def __init__(self):
         self.passed = 0
-        self.failures, self.causes, self.skips, self.retries = [], [], [], []
+        self.failures, self.causes, self.skips, self.retries, self.shares = [], [], [], [], []
         self.tests, self.phases = [], []  # (seconds, name)
 
     def add_test(self, test):
         name, output = test.get("name"), test.findtext("system-out", "")
         self.tests.append((float(test.get("time")), name))
         self.retries += [f"{name}: {line}" for line in re.findall(r"^slow (.*)", output, re.M)]
+        self.shares += re.findall(r"^share \d+ has .*", output, re.M)
         self.skips += skips_of(test)
         if test.get("status") == "run":
             self.passed += 1
@@ -50,6 +51,7 @@ class Summary:
         total = (sum(seconds for seconds, _ in self.phases), "in all")
         for title, lines in (("Slowest tests", timed(sorted(self.tests, reverse=True)[:SLOWEST])),
                              ("Phases", timed([*self.phases, total])),
+                             ("Share of the long simulator tests", self.shares),
                              ("Retries after a missed time limit", self.retries),
                              ("Skipped", self.skips), ("Causes of failures", self.causes),
                              ("Failed", self.failures)):

@@ -64,6 +64,8 @@ set(apart ${single_fault}:${third_node}:${disasters}:Snapshot*:Outage*)
 kindred_scenarios(sim_checkers sim_test -*Sabotage*:${apart} :RoundTrips/*/10:RoundTrips/*/40)
 if(NOT KINDRED_SANITIZER)
   kindred_test(sim_sabotages sim 2400 sim_test --gtest_filter=*Sabotage*:-Rules/Sabotage*:${apart})
+  kindred_test(sim_share sim 1200
+    ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/share.py --build ${CMAKE_BINARY_DIR})
   # Each of these searches up to thousands of seeds.
   kindred_test(soak_sabotages soak 4800 sim_test --gtest_filter=Rules/Sabotage*)
   kindred_test(soak_swarm_1 soak 1800 kindred_sim --swarm --seeds 2000)
