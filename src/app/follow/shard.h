@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "base/mutex.h"
 #include "follow/pipeline.h"
 #include "follow/source.h"
 
@@ -83,8 +84,8 @@ class Shard {
  private:
   const ShardSettings settings_;
   const RedisSource& source_;
-  mutable std::mutex mutex_;
-  ShardStatus status_;  // guarded by mutex_
+  mutable Mutex mutex_;
+  ShardStatus status_ GUARDED_BY(mutex_);
 };
 
 }  // namespace kindred

@@ -55,9 +55,9 @@ void Spool::Close(absl::Status why) {
 }
 
 absl::StatusOr<std::string> Spool::Read(std::chrono::milliseconds wait) {
-  std::unique_lock lock(mutex_);
-  if (!changed_.wait_for(lock, wait, [this] { return unread_bytes_ > 0 || !closed_.ok(); }))
-    return std::string();
+  std::lock_guard lock(mutex_);
+  const auto has_news = [this]() REQUIRES(mutex_) { return unread_bytes_ > 0 || !closed_.ok(); };
+  if (!changed_.wait_for(mutex_, wait, has_news)) return std::string();
   if (unread_bytes_ == 0) return closed_;
   File& file = files_.front();
   std::string bytes(std::min(file.written - file.read, kSpoolReadBytes), '\0');

@@ -8,11 +8,11 @@
 #include <condition_variable>
 #include <cstdint>
 #include <deque>
-#include <mutex>
 #include <string>
 #include <string_view>
 
 #include "absl/status/statusor.h"
+#include "base/mutex.h"
 
 namespace kindred {
 
@@ -42,11 +42,11 @@ class Spool {
   const std::string dir_;
   const uint64_t file_bytes_;
 
-  mutable std::mutex mutex_;  // guards the rest
-  std::condition_variable changed_;
-  std::deque<File> files_;
-  uint64_t unread_bytes_ = 0;
-  absl::Status closed_;
+  mutable Mutex mutex_;
+  std::condition_variable_any changed_;
+  std::deque<File> files_ GUARDED_BY(mutex_);
+  uint64_t unread_bytes_ GUARDED_BY(mutex_) = 0;
+  absl::Status closed_ GUARDED_BY(mutex_);
 };
 
 }  // namespace kindred

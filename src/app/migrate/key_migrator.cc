@@ -170,16 +170,16 @@ bool KeyMigrator::Start(Migration migration) {
 }
 
 void KeyMigrator::Stop() {
+  std::vector<std::thread> threads;
   {
     std::lock_guard lock(mutex_);
     is_stopping_ = true;
-    for (const Lane& lane : lanes_) {
+    for (Lane& lane : lanes_) {
       if (lane.target != nullptr) lane.target->Interrupt();
+      if (lane.thread.joinable()) threads.push_back(std::move(lane.thread));
     }
   }
-  for (Lane& lane : lanes_) {
-    if (lane.thread.joinable()) lane.thread.join();
-  }
+  for (std::thread& thread : threads) thread.join();
 }
 
 void KeyMigrator::NoteTarget(Lane& lane, RedisClient* target) {

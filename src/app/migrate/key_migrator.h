@@ -8,9 +8,9 @@
 
 #include <array>
 #include <functional>
-#include <mutex>
 #include <thread>
 
+#include "base/mutex.h"
 #include "session/migration.h"
 #include "tools/redis_client.h"
 
@@ -42,9 +42,9 @@ class KeyMigrator {
   void NoteTarget(Lane& lane, RedisClient* target);
 
   const std::function<absl::StatusOr<RedisClient>()> connect_;
-  std::mutex mutex_;
-  std::array<Lane, kThreadsMax> lanes_;  // guarded by mutex_, as is:
-  bool is_stopping_ = false;
+  Mutex mutex_;
+  std::array<Lane, kThreadsMax> lanes_ GUARDED_BY(mutex_);
+  bool is_stopping_ GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace kindred

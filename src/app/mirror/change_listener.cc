@@ -74,7 +74,7 @@ absl::Status ChangeListener::Listen(RedisClient& subscriber) {
 
 absl::Status ChangeListener::PollDatabases() {
   for (int64_t db = 0; db < kTargetDatabases; ++db) {
-    if (databases_.test(db)) continue;
+    if (ABSL_TS_UNCHECKED_READ(databases_).test(db)) continue;
     const auto keys = poller_.Ask(db, {"DBSIZE"});
     if (!keys.ok()) return keys.status();
     const std::lock_guard lock(mutex_);

@@ -6,11 +6,11 @@
 #define KINDRED_MIRROR_CHANGE_LISTENER_H_
 
 #include <cstdint>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "base/mutex.h"
 #include "mirror/change_queue.h"
 #include "mirror/source_cluster.h"
 #include "mirror/task_group.h"
@@ -39,10 +39,10 @@ class ChangeListener {
   SourceCluster& source_;
   TaskGroup& tasks_;
   RetryingClient poller_;
-  std::mutex mutex_;
-  ChangeQueue queue_;  // guarded by mutex_, as below
-  uint64_t heard_until_ms_;
-  DatabaseSet databases_;  // The polling thread may read it without the lock.
+  Mutex mutex_;
+  ChangeQueue queue_ GUARDED_BY(mutex_);
+  uint64_t heard_until_ms_ GUARDED_BY(mutex_);
+  DatabaseSet databases_ GUARDED_BY(mutex_);  // The polling thread may read it without the lock.
 };
 
 }  // namespace kindred

@@ -4,11 +4,11 @@
 #define KINDRED_MIRROR_COPY_SCHEDULER_H_
 
 #include <cstdint>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "base/mutex.h"
 #include "mirror/key_copier.h"
 #include "mirror/large_key_queue.h"
 #include "mirror/source_cluster.h"
@@ -52,8 +52,8 @@ class CopyScheduler {
   KeyCopier copier_;
   LargeKeyQueue large_;
   RateLimiter::Clock::time_point pass_due_;
-  std::mutex mutex_;
-  RateLimiter limiter_;  // guarded by mutex_
+  Mutex mutex_;
+  RateLimiter limiter_ GUARDED_BY(mutex_);
 };
 
 }  // namespace kindred

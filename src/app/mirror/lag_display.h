@@ -4,11 +4,11 @@
 #define KINDRED_MIRROR_LAG_DISPLAY_H_
 
 #include <cstdint>
-#include <mutex>
 #include <optional>
 #include <string_view>
 #include <thread>
 
+#include "base/mutex.h"
 #include "tools/reporter.h"
 
 namespace kindred {
@@ -31,9 +31,9 @@ class LagDisplay {
  private:
   void Draw();
 
-  std::mutex mutex_;
-  Reporter reporter_;  // guarded by mutex_, as below
-  std::optional<ExportLag> lag_;
+  Mutex mutex_;
+  Reporter reporter_ GUARDED_BY(mutex_);
+  std::optional<ExportLag> lag_ GUARDED_BY(mutex_);
   std::jthread thread_;
 };
 

@@ -10,10 +10,11 @@
 #include <array>
 #include <cstdint>
 #include <map>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <utility>
+
+#include "base/mutex.h"
 
 namespace kindred {
 
@@ -45,9 +46,10 @@ class LargeKeyQueue {
     std::optional<uint64_t> changed_again_ms = {};
   };
 
-  mutable std::mutex mutex_;
-  std::map<Key, Entry> entries_;                            // guarded by mutex_, as below
-  std::array<std::multimap<uint64_t, Key>, kLanes> lanes_;  // by the time at which they are due
+  mutable Mutex mutex_;
+  std::map<Key, Entry> entries_ GUARDED_BY(mutex_);
+  // By the time at which they are due.
+  std::array<std::multimap<uint64_t, Key>, kLanes> lanes_ GUARDED_BY(mutex_);
 };
 
 }  // namespace kindred

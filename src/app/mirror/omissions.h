@@ -5,11 +5,11 @@
 
 #include <cstdint>
 #include <map>
-#include <mutex>
 #include <string>
 #include <string_view>
 
 #include "absl/container/flat_hash_set.h"
+#include "base/mutex.h"
 #include "mirror/lag_display.h"
 
 namespace kindred {
@@ -29,9 +29,9 @@ class Omissions {
 
  private:
   LagDisplay& display_;
-  mutable std::mutex mutex_;
-  absl::flat_hash_set<uint64_t> hashes_;    // guarded by mutex_, as below
-  std::map<std::string, uint64_t> counts_;  // by `what`
+  mutable Mutex mutex_;
+  absl::flat_hash_set<uint64_t> hashes_ GUARDED_BY(mutex_);
+  std::map<std::string, uint64_t> counts_ GUARDED_BY(mutex_);  // by `what`
 };
 
 }  // namespace kindred

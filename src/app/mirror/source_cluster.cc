@@ -13,10 +13,10 @@ constexpr int kNodeReplyTimeoutMs = 15000;
 }  // namespace
 
 absl::StatusOr<RedisClient> SourceCluster::Connect() {
-  std::unique_lock lock(mutex_);
-  const HostAndPort first = last_reached_;
-  const ClusterPorts nodes = nodes_;
-  lock.unlock();
+  const auto [first, nodes] = [this] {
+    std::lock_guard lock(mutex_);
+    return std::pair(last_reached_, nodes_);
+  }();
   auto client = ConnectTo(first);
   if (!absl::IsUnavailable(client.status())) return client;
   if (first.host != named_.host || first.port != named_.port) {
@@ -56,7 +56,8 @@ absl::StatusOr<RedisClient> SourceCluster::ConnectTo(const HostAndPort& address)
   }
   if (nodes.empty()) return absl::UnavailableError(client->name() + " is in no cluster yet");
   const std::lock_guard lock(mutex_);
-  const auto is_known = [this](const auto& node) { return nodes_.contains(node.first); };
+  const auto is_known = [this](const auto& node)
+                            REQUIRES(mutex_) { return nodes_.contains(node.first); };
   if (!nodes_.empty() && std::ranges::none_of(nodes, is_known))
     return absl::UnavailableError(client->name() + " now belongs to another cluster");
   nodes_ = std::move(nodes);

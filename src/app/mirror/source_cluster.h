@@ -6,11 +6,11 @@
 #include <bitset>
 #include <cstdint>
 #include <map>
-#include <mutex>
 #include <set>
 #include <string>
 #include <utility>
 
+#include "base/mutex.h"
 #include "follow/import_state.h"
 #include "follow/pipeline.h"
 
@@ -40,9 +40,9 @@ class SourceCluster {
 
   const HostAndPort named_;
   const ConnectionOptions options_;
-  mutable std::mutex mutex_;
-  HostAndPort last_reached_;  // guarded by mutex_, as below
-  ClusterPorts nodes_;
+  mutable Mutex mutex_;
+  HostAndPort last_reached_ GUARDED_BY(mutex_);
+  ClusterPorts nodes_ GUARDED_BY(mutex_);
 };
 
 }  // namespace kindred

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "base/mutex.h"
 #include "follow/pipeline.h"
 
 namespace kindred {
@@ -47,8 +48,8 @@ class TaskGroup {
   }
 
   const IsCancelled is_interrupted_;
-  mutable std::mutex mutex_;
-  absl::Status status_;  // guarded by mutex_
+  mutable Mutex mutex_;
+  absl::Status status_ GUARDED_BY(mutex_);
   std::vector<std::jthread> threads_;
 };
 

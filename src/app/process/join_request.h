@@ -13,6 +13,7 @@
 #include <string>
 #include <utility>
 
+#include "base/mutex.h"
 #include "config/config.h"
 #include "session/server.h"
 
@@ -45,9 +46,9 @@ class JoinRequest {
   }
 
  private:
-  mutable std::mutex mutex_;
-  std::optional<Target> join_target_;  // guarded by mutex_
-  std::string trouble_;                // likewise
+  mutable Mutex mutex_;
+  std::optional<Target> join_target_ GUARDED_BY(mutex_);
+  std::string trouble_ GUARDED_BY(mutex_);
 };
 
 // The configuration of a node that does so. REQUIRES: the target was checked (server/joining.h)

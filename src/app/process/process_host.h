@@ -4,8 +4,8 @@
 // The process as its server sees it (config/host.h). Any thread.
 
 #include <chrono>
-#include <mutex>
 
+#include "base/mutex.h"
 #include "config/host.h"
 #include "disk/rocks_store.h"
 #include "metrics/metric_facts.h"
@@ -53,8 +53,8 @@ class ProcessHost : public Host {
   const PeerTls& peer_tls_;
   const MemoryPlan memory_;
   JoinRequest& joins_;
-  mutable std::mutex mutex_;
-  DurationHistogram syncs_;  // Guarded by mutex_.
+  mutable Mutex mutex_;
+  DurationHistogram syncs_ GUARDED_BY(mutex_);
 };
 
 }  // namespace kindred

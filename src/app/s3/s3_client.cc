@@ -145,19 +145,21 @@ bool S3Client::HasDroppedConditions() {
 absl::StatusOr<S3Response> S3Client::Exchange(const S3Request& request,
                                               const S3Credentials& credentials) {
   std::vector<std::string> headers = HeadersToSign(request, settings_);
-  std::unique_lock lock(mutex_);
-  if (!request.condition.empty() && !dropped_conditions_.contains(KindOfCondition(request)))
-    headers.push_back(request.condition);
-  if (idle_.empty()) idle_.emplace_back();
-  S3Connection connection = std::move(idle_.back());
-  idle_.pop_back();
-  lock.unlock();
+  S3Connection connection = [&] {
+    std::lock_guard lock(mutex_);
+    if (!request.condition.empty() && !dropped_conditions_.contains(KindOfCondition(request)))
+      headers.push_back(request.condition);
+    if (idle_.empty()) idle_.emplace_back();
+    S3Connection last = std::move(idle_.back());
+    idle_.pop_back();
+    return last;
+  }();
   const std::string url = settings_.HttpUrl(request.object, request.query);
   headers = WithSignature(credentials, settings_.region, request.method, url, headers, request.body,
                           std::time(nullptr));
   auto response = connection.Send(
       settings_, {request.method, url, headers, request.body, request.is_best_effort});
-  lock.lock();
+  std::lock_guard lock(mutex_);
   idle_.push_back(std::move(connection));
   return response;
 }

@@ -9,13 +9,13 @@
 #define KINDRED_S3_S3_CLIENT_H_
 
 #include <memory>
-#include <mutex>
 #include <set>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "base/mutex.h"
 #include "s3/s3_connection.h"
 #include "s3/s3_credentials_provider.h"
 #include "s3/s3_xml.h"
@@ -53,9 +53,9 @@ class S3Client {
 
   const S3Settings settings_;
   S3CredentialsProvider credentials_{settings_};
-  std::mutex mutex_;
-  std::vector<S3Connection> idle_;            // guarded by mutex_, as is:
-  std::set<std::string> dropped_conditions_;  // as in "PUT if-match"
+  Mutex mutex_;
+  std::vector<S3Connection> idle_ GUARDED_BY(mutex_);
+  std::set<std::string> dropped_conditions_ GUARDED_BY(mutex_);  // as in "PUT if-match"
 };
 
 absl::Status MalformedS3Reply(const S3Url& object);

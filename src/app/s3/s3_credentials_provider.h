@@ -7,9 +7,9 @@
 #define KINDRED_S3_S3_CREDENTIALS_PROVIDER_H_
 
 #include <cstdint>
-#include <mutex>
 
 #include "absl/status/statusor.h"
+#include "base/mutex.h"
 #include "s3/s3_settings.h"
 
 namespace kindred {
@@ -26,9 +26,9 @@ class S3CredentialsProvider {
 
  private:
   const S3Settings& settings_;
-  std::mutex mutex_;
-  S3Credentials current_;  // guarded by mutex_, as is:
-  uint64_t renew_at_ms_ = 0;
+  Mutex mutex_;
+  S3Credentials current_ GUARDED_BY(mutex_);
+  uint64_t renew_at_ms_ GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace kindred

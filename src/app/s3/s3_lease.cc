@@ -119,8 +119,9 @@ absl::Status S3Lease::RewriteIfHeld(const std::string& text) {
 }
 
 void S3Lease::KeepRenewing() {
-  std::unique_lock lock(mutex_);
-  while (!released_.wait_for(lock, kLeaseRenewedEvery, [this] { return is_released_; }))
+  std::lock_guard lock(mutex_);
+  const auto is_released = [this]() REQUIRES(mutex_) { return is_released_; };
+  while (!released_.wait_for(mutex_, kLeaseRenewedEvery, is_released))
     RewriteIfHeld(NextText()).IgnoreError();
 }
 

@@ -11,10 +11,10 @@
 #include <condition_variable>
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <thread>
 
+#include "base/mutex.h"
 #include "files/folder.h"
 #include "s3/s3_client.h"
 
@@ -46,9 +46,11 @@ class S3Lease {
   const std::string holder_ = NewS3WriterId();
   bool may_be_held_ = false;  // also after an interrupted Acquire
   std::thread renewer_;       // runs while it is held
-  std::mutex mutex_;
-  std::condition_variable released_;
-  bool is_released_ = false;  // guarded by mutex_, as are:
+  Mutex mutex_;
+  std::condition_variable_any released_;
+  bool is_released_ GUARDED_BY(mutex_) = false;
+
+  // Owned by renewer_ while it runs.
   bool needs_bare_etags_ = false;
   uint64_t writes_ = 0;
 };

@@ -9,11 +9,11 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <thread>
 
 #include "backup/rdb_export.h"
+#include "base/mutex.h"
 #include "session/rdb_saver.h"
 
 namespace kindred {
@@ -60,12 +60,12 @@ class BackgroundSaver final : public RdbSaver {
   std::atomic<bool> is_stopping_{false};
   std::atomic<bool> is_save_cancelled_{false};
   std::atomic<uint64_t> had_room_us_{0};
-  mutable std::mutex mutex_;
-  Lane save_;  // guarded by mutex_, as all below
-  Lane stream_;
-  Figures figures_;
-  uint64_t begun_s_ = 0;       // of the running save
-  uint64_t saved_writes_ = 0;  // Deps::writes when the last good save began
+  mutable Mutex mutex_;
+  Lane save_ GUARDED_BY(mutex_);
+  Lane stream_ GUARDED_BY(mutex_);
+  Figures figures_ GUARDED_BY(mutex_);
+  uint64_t begun_s_ GUARDED_BY(mutex_) = 0;       // of the running save
+  uint64_t saved_writes_ GUARDED_BY(mutex_) = 0;  // Deps::writes when the last good save began
 };
 
 }  // namespace kindred

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/mutex.h"
 #include "fmt/format.h"
 #include "lua/protected_calls.h"
 #include "lua/read_only.h"
@@ -40,8 +41,8 @@ Limits UntilKilled(const std::atomic<bool>* kill) {
 }
 
 struct AllInterpreters {
-  std::mutex mutex;
-  std::vector<Interpreter*> list;
+  Mutex mutex;
+  std::vector<Interpreter*> list GUARDED_BY(mutex);
 };
 
 // Never destroyed: threads may end after the static objects.
@@ -108,8 +109,9 @@ void Interpreter::FlushAll() {
   std::lock_guard all_lock(Interpreters().mutex);
   for (Interpreter* each : Interpreters().list) {
     each->is_flushed_ = true;
-    const std::unique_lock lock(each->mutex_, std::try_to_lock);
-    if (lock.owns_lock()) each->Close();
+    if (!each->mutex_.try_lock()) continue;
+    const std::lock_guard lock(each->mutex_, std::adopt_lock);
+    each->Close();
   }
 }
 
@@ -123,7 +125,7 @@ void Interpreter::OpenSandbox() {
   if (sandbox_ != nullptr) return;
   sandbox_ = std::make_unique<LuaSandbox>();
   lua_State* lua = sandbox_->lua();
-  const auto error = sandbox_->Protected([&] {
+  const auto error = sandbox_->Protected([&]() ABSL_NO_THREAD_SAFETY_ANALYSIS {
     sandbox_->PushWritableGlobals();
     PushRedisLibrary(lua);
     SetServerApi(lua);
@@ -183,7 +185,7 @@ absl::Status Interpreter::Prepare(const Script& script, const std::atomic<bool>*
 absl::Status Interpreter::CompileScript(const Script& script, const Limits& limits) {
   lua_State* lua = sandbox_->lua();
   LuaMeter& meter = sandbox_->meter();
-  const auto error = sandbox_->Protected([&] {
+  const auto error = sandbox_->Protected([&]() ABSL_NO_THREAD_SAFETY_ANALYSIS {
     meter.Start(lua, limits);
     const std::string_view text = script.has_flags ? BehindFirstLine(script.source) : script.source;
     if (!CompileText(lua, text, "@user_script")) lua_error(lua);
@@ -205,7 +207,7 @@ absl::StatusOr<std::vector<LibraryFunction>> Interpreter::LoadLibrary(std::strin
   Loading loading;
   loading_ = &loading;
   std::string_view stage = "compiling function";
-  const auto error = sandbox_->Protected([&] {
+  const auto error = sandbox_->Protected([&]() ABSL_NO_THREAD_SAFETY_ANALYSIS {
     lua_newtable(lua);
     loading.table = luaL_ref(lua, LUA_REGISTRYINDEX);
     sandbox_->PushGlobals();
@@ -219,7 +221,7 @@ absl::StatusOr<std::vector<LibraryFunction>> Interpreter::LoadLibrary(std::strin
   });
   loading_ = nullptr;
   const bool is_loaded = !error.has_value() && !loading.functions.empty();
-  const auto failure = sandbox_->Protected([&] {
+  const auto failure = sandbox_->Protected([&]() ABSL_NO_THREAD_SAFETY_ANALYSIS {
     sandbox_->PushGlobals();
     sandbox_->PushWritableGlobals();
     RedirectReadOnly(lua);
@@ -269,7 +271,8 @@ void Interpreter::RunPrepared(ScriptRun& run, ReplyWriter& reply) {
   wanted_keys_.reset();
   log_bytes_ = 0;
   const size_t begin = reply.out()->size();
-  const auto error = sandbox_->Protected([&] { Call(run.script(), reply); });
+  const auto error =
+      sandbox_->Protected([&]() ABSL_NO_THREAD_SAFETY_ANALYSIS { Call(run.script(), reply); });
   run_ = nullptr;
   if (error.has_value()) {
     reply.out()->resize(begin);

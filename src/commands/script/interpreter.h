@@ -11,7 +11,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -20,6 +19,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "base/mutex.h"
 #include "lua/meter.h"
 #include "resp/reply_writer.h"
 #include "script/script_host.h"
@@ -58,11 +58,12 @@ class Interpreter final : private ScriptHost {
   size_t bytes();
 
  private:
-  ScriptRun& run() override { return *run_; }
-  void OnCommand(lua_State* lua) override;
-  void Log(int level, std::string_view line) override;
-  bool is_loading() const override { return loading_ != nullptr; }
-  bool Register(lua_State* lua, LibraryFunction function) override;
+  // The script or library that runs calls these.
+  ScriptRun& run() override REQUIRES(mutex_) { return *run_; }
+  void OnCommand(lua_State* lua) override REQUIRES(mutex_);
+  void Log(int level, std::string_view line) override REQUIRES(mutex_);
+  bool is_loading() const override REQUIRES(mutex_) { return loading_ != nullptr; }
+  bool Register(lua_State* lua, LibraryFunction function) override REQUIRES(mutex_);
 
   // A script's function, or the table of a library's functions by their names in lower case.
   struct Compiled {
@@ -74,31 +75,33 @@ class Interpreter final : private ScriptHost {
     std::vector<LibraryFunction> functions;
   };
 
-  // All of these: REQUIRES: mutex_
-  void OpenSandbox();
+  void OpenSandbox() REQUIRES(mutex_);
   // A stop by the meter gives the code kDeadlineExceeded.
-  absl::Status CompileScript(const Script& script, const LuaMeter::Limits& limits);
+  absl::Status CompileScript(const Script& script, const LuaMeter::Limits& limits) REQUIRES(mutex_);
   absl::StatusOr<std::vector<LibraryFunction>> LoadLibrary(std::string_view code,
-                                                           const LuaMeter::Limits& limits);
-  absl::Status Prepare(const Script& script, const std::atomic<bool>* kill);
-  void RunPrepared(ScriptRun& run, ReplyWriter& reply);
-  void Call(const Script& script, ReplyWriter& reply);
-  void NoteStop(ScriptContext& context);
-  void CleanUp();
-  void Close();
+                                                           const LuaMeter::Limits& limits)
+      REQUIRES(mutex_);
+  absl::Status Prepare(const Script& script, const std::atomic<bool>* kill) REQUIRES(mutex_);
+  void RunPrepared(ScriptRun& run, ReplyWriter& reply) REQUIRES(mutex_);
+  void Call(const Script& script, ReplyWriter& reply) REQUIRES(mutex_);
+  void NoteStop(ScriptContext& context) REQUIRES(mutex_);
+  void CleanUp() REQUIRES(mutex_);
+  void Close() REQUIRES(mutex_);
 
   std::atomic<bool> is_flushed_ = false;
-  // Held by the owner while it uses the state, and by FlushAll. Guards everything below.
-  std::mutex mutex_;
-  std::unique_ptr<LuaSandbox> sandbox_;                  // null until it is needed
-  absl::flat_hash_map<std::string, Compiled> compiled_;  // by digest
-  int loading_globals_ = 0;  // reference to what a library sees while it is loaded
-  uint64_t uses_ = 0;
-  Loading* loading_ = nullptr;
+  // Held by the owner while it uses the state, and by FlushAll.
+  Mutex mutex_;
+  std::unique_ptr<LuaSandbox> sandbox_ GUARDED_BY(mutex_);  // null until it is needed
+  absl::flat_hash_map<std::string, Compiled> compiled_ GUARDED_BY(mutex_);  // by digest
+  // Reference to what a library sees while it is loaded.
+  int loading_globals_ GUARDED_BY(mutex_) = 0;
+  uint64_t uses_ GUARDED_BY(mutex_) = 0;
+  Loading* loading_ GUARDED_BY(mutex_) = nullptr;
   // Of the script that runs.
-  ScriptRun* run_ = nullptr;
-  std::optional<size_t> wanted_keys_;  // after its last command, once it has wanted something
-  size_t log_bytes_ = 0;
+  ScriptRun* run_ GUARDED_BY(mutex_) = nullptr;
+  // After its last command, once it has wanted something.
+  std::optional<size_t> wanted_keys_ GUARDED_BY(mutex_);
+  size_t log_bytes_ GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace kindred

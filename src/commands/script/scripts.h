@@ -20,6 +20,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/statusor.h"
+#include "base/mutex.h"
 #include "command/table.h"
 #include "script/function_libraries.h"
 #include "script/script.h"
@@ -98,12 +99,12 @@ class Scripts {
   Audience audience_;
   std::function<void(const ScriptTally&)> counter_;
   std::function<void(int, std::string_view)> log_;
-  mutable std::mutex mutex_;
-  // Guarded by mutex_.
-  absl::flat_hash_map<std::string, Known> scripts_;
-  std::deque<std::string> callers_;  // shas, in the order in which they came
-  size_t bytes_ = 0;
-  std::shared_ptr<const FunctionLibraries> libraries_ = std::make_shared<FunctionLibraries>();
+  mutable Mutex mutex_;
+  absl::flat_hash_map<std::string, Known> scripts_ GUARDED_BY(mutex_);
+  std::deque<std::string> callers_ GUARDED_BY(mutex_);  // shas, in the order in which they came
+  size_t bytes_ GUARDED_BY(mutex_) = 0;
+  std::shared_ptr<const FunctionLibraries> libraries_ GUARDED_BY(mutex_) =
+      std::make_shared<FunctionLibraries>();
 };
 
 }  // namespace kindred

@@ -12,9 +12,10 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
+
+#include "base/mutex.h"
 
 namespace kindred {
 
@@ -52,12 +53,12 @@ class SlowScripts {
  private:
   Busy FindBusy(uint64_t now_ms);
   bool IsStuck(const Running& running, uint64_t now_ms) const;
-  std::vector<std::shared_ptr<Running>> AllLocked() const;
+  std::vector<std::shared_ptr<Running>> AllLocked() const REQUIRES(mutex_);
 
   std::atomic<uint64_t> threshold_ms_{kDefaultThresholdMs};
   std::atomic<bool> may_be_busy_{false};  // one without keys may run; written under mutex_
-  mutable std::mutex mutex_;
-  std::vector<std::weak_ptr<Running>> running_;  // the oldest first; guarded by mutex_
+  mutable Mutex mutex_;
+  std::vector<std::weak_ptr<Running>> running_ GUARDED_BY(mutex_);  // the oldest first
 };
 
 }  // namespace kindred

@@ -12,6 +12,8 @@
 #include <string_view>
 #include <utility>
 
+#include "base/mutex.h"
+
 namespace kindred {
 
 class BytePipe {
@@ -24,9 +26,8 @@ class BytePipe {
 
   // False: it is closed.
   bool Write(std::string_view bytes) {
-    std::unique_lock lock(mutex_);
-    changed_.wait(lock,
-                  [this] { return unread_.size() < kUnreadBytesMax || state_ != State::kOpen; });
+    std::lock_guard lock(mutex_);
+    while (unread_.size() >= kUnreadBytesMax && state_ == State::kOpen) changed_.wait(mutex_);
     if (state_ != State::kOpen) return false;
     unread_.append(bytes);
     changed_.notify_all();
@@ -42,8 +43,8 @@ class BytePipe {
 
   // `waits`: until there are bytes, or it is closed.
   Piece Read(bool waits) {
-    std::unique_lock lock(mutex_);
-    changed_.wait(lock, [&] { return !waits || !unread_.empty() || state_ != State::kOpen; });
+    std::lock_guard lock(mutex_);
+    while (waits && unread_.empty() && state_ == State::kOpen) changed_.wait(mutex_);
     changed_.notify_all();
     return {std::exchange(unread_, {}), state_};
   }
@@ -51,10 +52,10 @@ class BytePipe {
  private:
   static constexpr size_t kUnreadBytesMax = size_t{1} << 20;
 
-  std::mutex mutex_;
-  std::condition_variable changed_;
-  std::string unread_;  // guarded by mutex_, as is:
-  State state_ = State::kOpen;
+  Mutex mutex_;
+  std::condition_variable_any changed_;
+  std::string unread_ GUARDED_BY(mutex_);
+  State state_ GUARDED_BY(mutex_) = State::kOpen;
 };
 
 }  // namespace kindred

@@ -37,13 +37,13 @@ void GroupQueue::Add(Job job, Locks locks, const Turn& turn) {
   const auto waiting = std::make_shared<Waiting>(
       Waiting{std::move(job), std::move(locks), turn.now_ms, turn.steady_us});
 
-  std::unique_lock guard(mutex_);
-  const auto is_free = [this](uint64_t lock) { return queues_.IsFree(lock); };
+  mutex_.lock();
+  const auto is_free = [this](uint64_t lock) REQUIRES(mutex_) { return queues_.IsFree(lock); };
   if (waiting->group.commands->is_segment && waiting->locks.front() != kSegmentsLock &&
       !std::ranges::all_of(waiting->locks, is_free))
     waiting->locks.insert(waiting->locks.begin(), kSegmentsLock);
   if (!queues_.Add(waiting)) {
-    guard.unlock();
+    mutex_.unlock();
     return then(JobResult::Failed({FailureReason::kQueueFull}), turn);
   }
   loops_[turn.loop]->thens.emplace(waiting->number, std::move(then));
@@ -54,13 +54,16 @@ void GroupQueue::Add(Job job, Locks locks, const Turn& turn) {
     if (each.awaited > 0 && std::ranges::any_of(waiting->locks, is_locked)) --each.awaited;
   }
   EndGatherings(turn);
-  guard.unlock();
+  mutex_.unlock();
   BeginReady(turn);
 }
 
 // A loop without transactions does not wait for another that queues a large one.
 void GroupQueue::OnTick(const Turn& turn) {
-  if (std::unique_lock guard(mutex_, std::try_to_lock); guard.owns_lock()) EndGatherings(turn);
+  if (mutex_.try_lock()) {
+    EndGatherings(turn);
+    mutex_.unlock();
+  }
   BeginReady(turn);
 }
 
@@ -70,8 +73,7 @@ bool GroupQueue::IsIdle() {
 }
 
 void GroupQueue::EndGatherings(const Turn& turn) {
-  SLOW_CHECK(mutex_.IsHeld());
-  std::erase_if(gatherings_, [&](const Gathering& each) {
+  std::erase_if(gatherings_, [&](const Gathering& each) REQUIRES(mutex_) {
     const bool ends = each.awaited == 0 || turn.now_ms >= each.until_ms;
     if (ends) queues_.Release(each.locks);
     return ends;
@@ -80,13 +82,11 @@ void GroupQueue::EndGatherings(const Turn& turn) {
 }
 
 void GroupQueue::TakeReady(bool stops_time, const Turn& turn) {
-  SLOW_CHECK(mutex_.IsHeld());
   while (const auto first = queues_.Next())
     loops_[turn.loop]->ready.emplace_back(Gather(first))->stops_time = stops_time;
 }
 
 std::shared_ptr<GroupQueue::Batch> GroupQueue::Gather(const std::shared_ptr<Waiting>& first) {
-  SLOW_CHECK(mutex_.IsHeld());
   auto batch = std::make_shared<Batch>(Batch{{first}, first->locks});
   size_t bytes = first->group.commands->ArgumentBytes();
   queues_.Gather(first, [&](const auto& next, std::span<const uint64_t> new_locks) {
@@ -157,21 +157,22 @@ void GroupQueue::Answer(uint32_t loop, uint64_t number, JobResult&& result, cons
 }
 
 void GroupQueue::End(Batch& batch, const Turn& turn) {
-  const auto is_awaited = [this](uint64_t lock) {
+  const auto is_awaited = [this](uint64_t lock) REQUIRES(mutex_) {
     return queues_.AnyWaits(lock, [](const Waiting&) { return true; });
   };
   const uint64_t pause_ms = std::min(turn.now_ms - batch.since_ms, kGatheringMsMax);
-  std::unique_lock guard(mutex_);
+  mutex_.lock();
   const bool gathers = batch.has_succeeded && pause_ms > 0 && batch.size < kJobsTogetherMax / 2 &&
                        gatherings_.size() < kGatheringsMax &&
                        (batch.size > 1 || std::ranges::any_of(batch.locks, is_awaited));
   if (gathers) {
     std::ranges::sort(batch.locks);
-    return gatherings_.push_back({std::move(batch.locks), batch.size, turn.now_ms + pause_ms});
+    gatherings_.push_back({std::move(batch.locks), batch.size, turn.now_ms + pause_ms});
+    return mutex_.unlock();
   }
   queues_.Release(batch.locks);
   TakeReady(batch.has_succeeded, turn);
-  guard.unlock();
+  mutex_.unlock();
   BeginReady(turn);
 }
 

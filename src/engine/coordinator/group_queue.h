@@ -24,13 +24,12 @@
 #include <deque>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/inlined_vector.h"
-#include "base/checked_mutex.h"
+#include "base/mutex.h"
 #include "coordinator/group_job.h"
 #include "primary/key_queues.h"
 #include "request/settings.h"
@@ -91,10 +90,9 @@ class GroupQueue {
     uint64_t until_ms = 0;
   };
 
-  // REQUIRES, for these three: mutex_
-  void EndGatherings(const Turn& turn);
-  void TakeReady(bool stops_time, const Turn& turn);
-  std::shared_ptr<Batch> Gather(const std::shared_ptr<Waiting>& first);
+  void EndGatherings(const Turn& turn) REQUIRES(mutex_);
+  void TakeReady(bool stops_time, const Turn& turn) REQUIRES(mutex_);
+  std::shared_ptr<Batch> Gather(const std::shared_ptr<Waiting>& first) REQUIRES(mutex_);
 
   void BeginReady(const Turn& turn);
   uint32_t LoopFor(const Batch& batch, const Turn& turn) const;
@@ -105,9 +103,9 @@ class GroupQueue {
   const Rules& rules_;
   std::vector<OfLoop*> loops_;
 
-  CheckedMutex<GroupQueue> mutex_;
-  KeyQueues<Waiting, &Waiting::locks> queues_;
-  std::vector<Gathering> gatherings_;
+  Annotated<CheckedMutex<GroupQueue>> mutex_;
+  KeyQueues<Waiting, &Waiting::locks> queues_ GUARDED_BY(mutex_);
+  std::vector<Gathering> gatherings_ GUARDED_BY(mutex_);
 };
 
 }  // namespace kindred

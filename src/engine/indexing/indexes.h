@@ -8,11 +8,11 @@
 #include <atomic>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "base/mutex.h"
 #include "command/row.h"
 #include "indexing/catalogs.h"
 #include "indexing/index_builds.h"
@@ -106,10 +106,11 @@ class Indexes {
   Counters counters_;
   std::atomic<bool> is_stopped_ = false;
 
-  mutable std::mutex mutex_;
-  std::shared_ptr<const Snapshot> snapshot_;  // guarded by mutex_, as all below
-  std::optional<uint64_t> inputs_;  // of snapshot_; changes with the roster and with each flush
-  IndexBuilds builds_;
+  mutable Mutex mutex_;
+  std::shared_ptr<const Snapshot> snapshot_ GUARDED_BY(mutex_);
+  // Of snapshot_. It changes with the roster and with each flush.
+  std::optional<uint64_t> inputs_ GUARDED_BY(mutex_);
+  IndexBuilds builds_ GUARDED_BY(mutex_);
 };
 
 }  // namespace kindred

@@ -9,9 +9,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <mutex>
 #include <optional>
 #include <set>
+
+#include "base/mutex.h"
 
 namespace kindred {
 
@@ -45,8 +46,8 @@ class GlobalLockTable {
   };
 
   std::atomic<uint64_t> changes_{0};
-  mutable std::mutex mutex_;
-  std::map<uint64_t, Claim> claims_;
+  mutable Mutex mutex_;
+  std::map<uint64_t, Claim> claims_ GUARDED_BY(mutex_);
 };
 
 }  // namespace kindred

@@ -11,6 +11,7 @@
 #include <map>
 #include <mutex>
 
+#include "base/mutex.h"
 #include "quorum/replica_set.h"
 
 namespace kindred {
@@ -33,7 +34,7 @@ class Contacts {
     const auto has_lasted = [&](const auto& each) {
       return each.second.since_ms <= since_ms && now_ms <= each.second.last_ms + silence_ms_;
     };
-    return std::ranges::any_of(replicas, [&](Peer peer) {
+    return std::ranges::any_of(replicas, [&](Peer peer) REQUIRES(mutex_) {
       const auto found = contacts_.find(peer);
       return found != contacts_.end() && std::ranges::any_of(found->second, has_lasted);
     });
@@ -46,8 +47,8 @@ class Contacts {
   };
 
   const uint64_t silence_ms_;
-  mutable std::mutex mutex_;
-  std::map<Peer, std::map<LinkId, Contact>> contacts_;  // guarded by mutex_
+  mutable Mutex mutex_;
+  std::map<Peer, std::map<LinkId, Contact>> contacts_ GUARDED_BY(mutex_);
 };
 
 }  // namespace kindred

@@ -16,9 +16,9 @@
 
 #include <cstdint>
 #include <map>
-#include <mutex>
 #include <string>
 
+#include "base/mutex.h"
 #include "message/repair_messages.h"
 #include "replica/hints.h"
 #include "request/settings.h"
@@ -41,22 +41,23 @@ class HintHolders {
  private:
   using Sets = std::map<std::string, std::string>;  // by id: a bit for each vnode
 
-  void EnterEpochLocked(const ClusterView& view);
-  void NarrowOwnLocked(const ClusterView& view);
-  void AskLocked(const Turn& turn);
-  void StoreLocked();
+  void EnterEpochLocked(const ClusterView& view) REQUIRES(mutex_);
+  void NarrowOwnLocked(const ClusterView& view) REQUIRES(mutex_);
+  void AskLocked(const Turn& turn) REQUIRES(mutex_);
+  void StoreLocked() REQUIRES(mutex_);
 
   const Settings& settings_;
   Store& store_;
   Hints& hints_;
 
-  mutable std::mutex mutex_;
-  uint64_t epoch_ = 0;  // guarded by mutex_, as all below; 0: nothing is known
-  Sets sets_;
-  Sets eligible_;  // the least that they can be in this epoch; empty: it has not been entered
-  std::string stored_;
-  uint64_t rounds_ = 0;  // of questions in this epoch
-  uint64_t ask_at_ms_ = 0;
+  mutable Mutex mutex_;
+  uint64_t epoch_ GUARDED_BY(mutex_) = 0;  // 0: nothing is known
+  Sets sets_ GUARDED_BY(mutex_);
+  // The least that they can be in this epoch; empty: it has not been entered.
+  Sets eligible_ GUARDED_BY(mutex_);
+  std::string stored_ GUARDED_BY(mutex_);
+  uint64_t rounds_ GUARDED_BY(mutex_) = 0;  // of questions in this epoch
+  uint64_t ask_at_ms_ GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace kindred

@@ -10,11 +10,11 @@
 #include <atomic>
 #include <cstdint>
 #include <map>
-#include <mutex>
 #include <optional>
 #include <set>
 #include <vector>
 
+#include "base/mutex.h"
 #include "message/outbox.h"
 #include "store/keys.h"
 
@@ -60,15 +60,15 @@ class DatabaseHolds {
   void Lapse(uint64_t now_ms);
 
  private:
-  void UpdateLocked();
+  void UpdateLocked() REQUIRES(mutex_);
 
   std::atomic<uint16_t> dbs_{0};  // of all holds
   std::atomic<uint64_t> drains_until_ms_{0};
-  mutable std::mutex mutex_;
-  std::map<uint64_t, Hold> holds_;
-  uint16_t clocked_dbs_ = 0;  // held without a break since their clock was noted
-  std::array<uint64_t, kDatabases> latest_{};
-  std::set<uint32_t> drained_loops_;
+  mutable Mutex mutex_;
+  std::map<uint64_t, Hold> holds_ GUARDED_BY(mutex_);
+  uint16_t clocked_dbs_ GUARDED_BY(mutex_) = 0;  // held without a break since their clock was noted
+  std::array<uint64_t, kDatabases> latest_ GUARDED_BY(mutex_){};
+  std::set<uint32_t> drained_loops_ GUARDED_BY(mutex_);
 };
 
 }  // namespace kindred

@@ -246,7 +246,7 @@ void RollbackGuard::SeeLocked(const TimelineMark& mark) {
 void RollbackGuard::ForgetNonMembersLocked(const ClusterView& view) {
   if (std::ranges::any_of(view.topology().nodes(), IsVacancy))
     refusals_.fetch_add(1, std::memory_order_release);
-  std::erase_if(state_.seen, [&](const auto& each) {
+  std::erase_if(state_.seen, [&](const auto& each) REQUIRES(mutex_) {
     const bool is_gone = !view.PeerNumbered(each.first).has_value();
     if (is_gone) unstored_.insert(each.first);
     return is_gone;

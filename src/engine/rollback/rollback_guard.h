@@ -24,7 +24,6 @@
 #include <atomic>
 #include <cstdint>
 #include <map>
-#include <mutex>
 #include <optional>
 #include <set>
 #include <span>
@@ -32,6 +31,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/mutex.h"
 #include "message/link_vetter.h"
 #include "request/settings.h"
 #include "request/turn.h"
@@ -101,13 +101,13 @@ class RollbackGuard final : public LinkVetter {
 
  private:
   std::string JudgeLocked(std::string_view node_id, const LinkHistory& theirs,
-                          const ClusterView& view);
-  void TakeAmnestyLocked(uint64_t amnesty);
-  void SeeLocked(const TimelineMark& mark);
-  void ForgetNonMembersLocked(const ClusterView& view);
-  void AdvanceLocked(Batch* batch);
-  void CommitLocked(Batch batch);  // with the marks that are not stored yet
-  TimelineMark OwnMarkLocked() const;
+                          const ClusterView& view) REQUIRES(mutex_);
+  void TakeAmnestyLocked(uint64_t amnesty) REQUIRES(mutex_);
+  void SeeLocked(const TimelineMark& mark) REQUIRES(mutex_);
+  void ForgetNonMembersLocked(const ClusterView& view) REQUIRES(mutex_);
+  void AdvanceLocked(Batch* batch) REQUIRES(mutex_);
+  void CommitLocked(Batch batch) REQUIRES(mutex_);  // with the marks that are not stored yet
+  TimelineMark OwnMarkLocked() const REQUIRES(mutex_);
 
   const Settings& settings_;
   Store& store_;
@@ -116,22 +116,24 @@ class RollbackGuard final : public LinkVetter {
   const uint64_t live_timeline_;
   std::atomic<uint64_t> refusals_{0};
 
-  mutable std::mutex mutex_;
-  WitnessState state_;            // guarded by mutex_, as all below
-  std::set<uint64_t> unstored_;   // nodes whose marks have changed
-  bool has_written_ = true;       // since the last advance
-  uint64_t own_sequence_ = 0;     // of the last batch that was committed here
-  uint64_t marked_sequence_ = 0;  // of the last advance
-  uint64_t stored_position_ = 0;
-  TimelineMark told_;  // durable
-  std::optional<OwnMark> untold_;
-  bool tells_next_ = false;           // as soon as it is durable
-  uint64_t last_round_sequence_ = 0;  // a disk that is stuck gets no further ones
-  uint64_t now_ms_ = 0;
-  uint64_t next_mark_ms_ = 0;
-  uint64_t epoch_ = 0;
-  std::map<std::string, Refusal, std::less<>> refused_by_;    // by id
-  std::map<std::string, uint64_t, std::less<>> outdated_ms_;  // when each was last refused
+  mutable Mutex mutex_;
+  WitnessState state_ GUARDED_BY(mutex_);
+  std::set<uint64_t> unstored_ GUARDED_BY(mutex_);   // nodes whose marks have changed
+  bool has_written_ GUARDED_BY(mutex_) = true;       // since the last advance
+  uint64_t own_sequence_ GUARDED_BY(mutex_) = 0;     // of the last batch that was committed here
+  uint64_t marked_sequence_ GUARDED_BY(mutex_) = 0;  // of the last advance
+  uint64_t stored_position_ GUARDED_BY(mutex_) = 0;
+  TimelineMark told_ GUARDED_BY(mutex_);  // durable
+  std::optional<OwnMark> untold_ GUARDED_BY(mutex_);
+  bool tells_next_ GUARDED_BY(mutex_) = false;  // as soon as it is durable
+  // A disk that is stuck gets no further ones.
+  uint64_t last_round_sequence_ GUARDED_BY(mutex_) = 0;
+  uint64_t now_ms_ GUARDED_BY(mutex_) = 0;
+  uint64_t next_mark_ms_ GUARDED_BY(mutex_) = 0;
+  uint64_t epoch_ GUARDED_BY(mutex_) = 0;
+  std::map<std::string, Refusal, std::less<>> refused_by_ GUARDED_BY(mutex_);  // by id
+  // When each was last refused.
+  std::map<std::string, uint64_t, std::less<>> outdated_ms_ GUARDED_BY(mutex_);
 };
 
 }  // namespace kindred

@@ -8,10 +8,10 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 
+#include "base/mutex.h"
 #include "membership/roster.h"
 #include "roster/expected_repeats.h"
 #include "roster/roster_doubt.h"
@@ -61,7 +61,7 @@ class CurrentRoster {
   ExpectedRepeats& deleted_users() { return deleted_users_; }
 
  private:
-  uint64_t StoreLocked(Roster roster);
+  uint64_t StoreLocked(Roster roster) REQUIRES(mutex_);
 
   const Deps deps_;
   std::atomic<uint64_t> generation_{1};
@@ -69,9 +69,9 @@ class CurrentRoster {
   ExpectedRepeats changed_libraries_;
   ExpectedRepeats deleted_users_;
   RosterDoubt doubt_;
-  mutable std::mutex mutex_;
-  std::shared_ptr<const Roster> roster_;  // guarded by mutex_, as all below
-  RosterVersion noted_;
+  mutable Mutex mutex_;
+  std::shared_ptr<const Roster> roster_ GUARDED_BY(mutex_);
+  RosterVersion noted_ GUARDED_BY(mutex_);
 };
 
 }  // namespace kindred

@@ -10,11 +10,11 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <mutex>
 #include <string_view>
 
 #include "absl/container/flat_hash_set.h"
 #include "base/hash.h"
+#include "base/mutex.h"
 
 namespace kindred {
 
@@ -29,8 +29,8 @@ class ExpectedRepeats {
   void Clear();
 
  private:
-  mutable std::mutex mutex_;
-  absl::flat_hash_set<uint64_t> hashes_;  // guarded by mutex_
+  mutable Mutex mutex_;
+  absl::flat_hash_set<uint64_t> hashes_ GUARDED_BY(mutex_);
 };
 
 }  // namespace kindred

@@ -21,7 +21,8 @@ void RosterDoubt::Review(const ClusterView& view, bool is_behind, uint64_t now_m
 
   if (returned_ms_.has_value()) {
     // The answer by which a member is known to be back was asked for a little earlier.
-    const auto has_answered = [&, since_ms = *returned_ms_](Peer peer) {
+    const auto has_answered = [&,
+                               since_ms = *returned_ms_](Peer peer) ABSL_NO_THREAD_SAFETY_ANALYSIS {
       const auto asked = asked_ms_.find(peer);
       return asked != asked_ms_.end() && asked->second + patience_ms / 2 >= since_ms;
     };

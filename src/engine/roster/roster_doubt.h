@@ -13,9 +13,9 @@
 #include <atomic>
 #include <cstdint>
 #include <map>
-#include <mutex>
 #include <optional>
 
+#include "base/mutex.h"
 #include "request/cluster_view.h"
 
 namespace kindred {
@@ -34,12 +34,12 @@ class RosterDoubt {
 
  private:
   std::atomic<uint64_t> sure_until_ms_{UINT64_MAX};
-  std::mutex mutex_;
-  std::map<Peer, uint64_t> asked_ms_;  // guarded by mutex_, as all below
-  std::optional<uint64_t> reviewed_ms_;
-  std::optional<uint64_t> returned_ms_;
-  std::optional<uint64_t> behind_since_ms_;
-  bool had_majority_ = false;
+  Mutex mutex_;
+  std::map<Peer, uint64_t> asked_ms_ GUARDED_BY(mutex_);
+  std::optional<uint64_t> reviewed_ms_ GUARDED_BY(mutex_);
+  std::optional<uint64_t> returned_ms_ GUARDED_BY(mutex_);
+  std::optional<uint64_t> behind_since_ms_ GUARDED_BY(mutex_);
+  bool had_majority_ GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace kindred

@@ -8,11 +8,11 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <mutex>
 #include <string_view>
 
 #include "absl/container/flat_hash_map.h"
 #include "base/hash.h"
+#include "base/mutex.h"
 
 namespace kindred {
 
@@ -31,11 +31,11 @@ class ContendedKeys {
   static constexpr uint64_t kRememberedMs = 2000;
 
   std::atomic<uint64_t> any_until_ms_{0};  // spares the lock while nothing is contended
-  mutable std::mutex mutex_;
-  absl::flat_hash_map<uint64_t, uint64_t> until_ms_;  // by hash
-  uint64_t period_ = 0;   // of kRememberedMs, in which a key was last noted
-  size_t in_period_ = 0;  // different keys
-  uint64_t many_until_ms_ = 0;
+  mutable Mutex mutex_;
+  absl::flat_hash_map<uint64_t, uint64_t> until_ms_ GUARDED_BY(mutex_);  // by hash
+  uint64_t period_ GUARDED_BY(mutex_) = 0;   // of kRememberedMs, in which a key was last noted
+  size_t in_period_ GUARDED_BY(mutex_) = 0;  // different keys
+  uint64_t many_until_ms_ GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace kindred

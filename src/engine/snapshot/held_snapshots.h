@@ -9,8 +9,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <mutex>
 
+#include "base/mutex.h"
 #include "message/snapshot_messages.h"
 #include "request/settings.h"
 #include "store/store.h"
@@ -44,8 +44,8 @@ class HeldSnapshots {
 
   const Settings& settings_;
   Store& store_;
-  mutable std::mutex mutex_;
-  std::map<uint64_t, Held> held_;  // guarded by mutex_
+  mutable Mutex mutex_;
+  std::map<uint64_t, Held> held_ GUARDED_BY(mutex_);
 };
 
 }  // namespace kindred

@@ -29,13 +29,13 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <set>
 #include <span>
 #include <utility>
 #include <vector>
 
+#include "base/mutex.h"
 #include "message/outbox.h"
 #include "message/record_messages.h"
 #include "request/cluster_view.h"
@@ -108,20 +108,20 @@ class CacheGenerations {
 
   std::atomic<uint64_t>& At(uint32_t vnode) { return numbers_[vnode % kNumbers]; }
   const std::atomic<uint64_t>& At(uint32_t vnode) const { return numbers_[vnode % kNumbers]; }
-  void LeaveLocked(uint32_t vnode);
-  void LeaveAllOfLocked(Peer peer);
-  void WantToHearLocked(Peer peer);
+  void LeaveLocked(uint32_t vnode) REQUIRES(mutex_);
+  void LeaveAllOfLocked(Peer peer) REQUIRES(mutex_);
+  void WantToHearLocked(Peer peer) REQUIRES(mutex_);
 
-  mutable std::mutex mutex_;
-  uint64_t last_ = 0;
+  mutable Mutex mutex_;
+  uint64_t last_ GUARDED_BY(mutex_) = 0;
   std::array<std::atomic<uint64_t>, kNumbers> numbers_;
   std::array<std::atomic<uint64_t>, kSlots> whole_{};  // by vnode
-  std::array<Settled, kSlots> settled_{};              // by vnode
-  std::shared_ptr<const ClusterView> view_;
+  std::array<Settled, kSlots> settled_{};              // by vnode, under the lock of its stripe
+  std::shared_ptr<const ClusterView> view_ GUARDED_BY(mutex_);
   std::atomic<uint64_t> view_version_{0};
-  std::map<Peer, Standing> known_;
-  std::map<Peer, uint64_t> finished_below_;
-  std::set<Peer> to_hear_;
+  std::map<Peer, Standing> known_ GUARDED_BY(mutex_);
+  std::map<Peer, uint64_t> finished_below_ GUARDED_BY(mutex_);
+  std::set<Peer> to_hear_ GUARDED_BY(mutex_);
   std::atomic<bool> wants_to_hear_{false};
 };
 

@@ -72,7 +72,8 @@ std::optional<std::string> ClusterState::IdOf(Peer peer) const {
 }
 
 void ClusterState::RebuildViewLocked() {
-  const auto peer_of = [this](const NodeInfo& node) { return PeerOfLocked(node.id); };
+  const auto peer_of = [this](const NodeInfo& node)
+                           REQUIRES(mutex_) { return PeerOfLocked(node.id); };
   for (const NodeInfo& node : topology_->nodes()) peer_of(node);
   liveness_.Expect(peer_ids_.size());
   std::vector<ClusterView::PeerState> states(peer_ids_.size());

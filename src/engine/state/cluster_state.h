@@ -9,7 +9,6 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <set>
 #include <span>
@@ -17,6 +16,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/mutex.h"
 #include "membership/liveness.h"
 #include "membership/peer_versions.h"
 #include "request/cluster_view.h"
@@ -144,18 +144,18 @@ class ClusterState {
   void NoteTorn(std::string_view node_id);
 
  private:
-  Peer PeerOfLocked(std::string_view node_id);
-  void RebuildViewLocked();
-  void FollowClocksLocked();
-  void PresumeLostBehindLocked();
-  bool NoteRefusesWritesLocked(Peer peer, bool refuses);  // whether that is new
-  bool IsPausedLocked() const { return paused_ || deps_.time.is_meeting(); }
+  Peer PeerOfLocked(std::string_view node_id) REQUIRES(mutex_);
+  void RebuildViewLocked() REQUIRES(mutex_);
+  void FollowClocksLocked() REQUIRES(mutex_);
+  void PresumeLostBehindLocked() REQUIRES(mutex_);
+  bool NoteRefusesWritesLocked(Peer peer, bool refuses) REQUIRES(mutex_);  // whether that is new
+  bool IsPausedLocked() const REQUIRES(mutex_) { return paused_ || deps_.time.is_meeting(); }
   Topology WithOwnAddress(const Topology& topology) const;
-  uint64_t InstallLocked(Topology topology);
-  uint8_t DataFormatLocked() const;
-  void FinalizeLocked(uint8_t format);
-  void EnterClusterLocked(Batch* batch);
-  bool GetsVnodesBack(const Topology& next) const;
+  uint64_t InstallLocked(Topology topology) REQUIRES(mutex_);
+  uint8_t DataFormatLocked() const REQUIRES(mutex_);
+  void FinalizeLocked(uint8_t format) REQUIRES(mutex_);
+  void EnterClusterLocked(Batch* batch) REQUIRES(mutex_);
+  bool GetsVnodesBack(const Topology& next) const REQUIRES(mutex_);
   bool IsDisplacedNow(std::string_view record_key) const;
 
   const Deps deps_;
@@ -168,23 +168,25 @@ class ClusterState {
   std::atomic<bool> displaces_{false};  // the topology may
   std::atomic<uint64_t> view_version_{0};
 
-  mutable std::mutex mutex_;
-  std::shared_ptr<const Topology> topology_;  // guarded by mutex_, as all below
-  std::shared_ptr<const ClusterView> view_;
-  std::vector<std::string> peer_ids_;  // by Peer
-  PeerVersions peer_versions_;
-  uint8_t version_to_join_ = 0;  // of the cluster that this node is about to join
-  uint8_t finalized_format_;
-  bool is_new_;
-  bool has_joined_ = false;  // since it started; it may not have been told the format yet
-  std::map<Peer, uint8_t> formats_to_join_;  // as told while this node is alone
-  Liveness liveness_;
-  std::vector<ClusterView::Cut> cuts_;
-  std::vector<bool> aside_;  // by Peer: for its clock, when the view was made
-  std::set<Peer> refuse_writes_;
-  std::set<Peer> disk_trouble_;  // those of them that do so for their disks
-  std::map<Peer, SyncState> sync_states_;
-  bool paused_ = false;
+  mutable Mutex mutex_;
+  std::shared_ptr<const Topology> topology_ GUARDED_BY(mutex_);
+  std::shared_ptr<const ClusterView> view_ GUARDED_BY(mutex_);
+  std::vector<std::string> peer_ids_ GUARDED_BY(mutex_);  // by Peer
+  PeerVersions peer_versions_ GUARDED_BY(mutex_);
+  // Of the cluster that this node is about to join.
+  uint8_t version_to_join_ GUARDED_BY(mutex_) = 0;
+  uint8_t finalized_format_ GUARDED_BY(mutex_);
+  bool is_new_ GUARDED_BY(mutex_);
+  // Since it started. It may not have been told the format yet.
+  bool has_joined_ GUARDED_BY(mutex_) = false;
+  std::map<Peer, uint8_t> formats_to_join_ GUARDED_BY(mutex_);  // as told while this node is alone
+  Liveness liveness_ GUARDED_BY(mutex_);
+  std::vector<ClusterView::Cut> cuts_ GUARDED_BY(mutex_);
+  std::vector<bool> aside_ GUARDED_BY(mutex_);  // by Peer: for its clock, when the view was made
+  std::set<Peer> refuse_writes_ GUARDED_BY(mutex_);
+  std::set<Peer> disk_trouble_ GUARDED_BY(mutex_);  // those of them that do so for their disks
+  std::map<Peer, SyncState> sync_states_ GUARDED_BY(mutex_);
+  bool paused_ GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace kindred

@@ -8,9 +8,9 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <mutex>
 #include <vector>
 
+#include "base/mutex.h"
 #include "membership/cluster_clock.h"
 #include "request/settings.h"
 #include "state/dot_clock.h"
@@ -45,15 +45,15 @@ class ClusterTime {
   uint64_t set_back_ms() const { return set_back_ms_.load(std::memory_order_relaxed); }
 
  private:
-  void TakeTimeLocked(size_t members);
+  void TakeTimeLocked(size_t members) REQUIRES(mutex_);
 
   const Settings& settings_;
   Store& store_;
   DotClock& clock_;
   std::atomic<uint64_t> set_back_ms_{0};
-  mutable std::mutex mutex_;
-  ClusterClock cluster_clock_;  // guarded by mutex_, as all below
-  uint64_t note_time_ms_ = 0;
+  mutable Mutex mutex_;
+  ClusterClock cluster_clock_ GUARDED_BY(mutex_);
+  uint64_t note_time_ms_ GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace kindred

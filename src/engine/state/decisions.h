@@ -33,13 +33,13 @@
 #include <cstdint>
 #include <deque>
 #include <map>
-#include <mutex>
 #include <optional>
 #include <span>
 #include <string>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "base/mutex.h"
 #include "message/outbox.h"
 #include "request/decision_key.h"
 
@@ -65,11 +65,11 @@ class Decisions {
  private:
   static constexpr size_t kKnownMax = 4096;  // then the oldest is evicted
 
-  mutable std::mutex mutex_;
-  absl::flat_hash_map<std::string, bool> known_;
-  std::deque<std::string> order_;
-  std::vector<uint64_t> own_parts_from_ms_;  // by loop; 0: not reported yet
-  std::map<Peer, uint64_t> parts_from_ms_;
+  mutable Mutex mutex_;
+  absl::flat_hash_map<std::string, bool> known_ GUARDED_BY(mutex_);
+  std::deque<std::string> order_ GUARDED_BY(mutex_);
+  std::vector<uint64_t> own_parts_from_ms_ GUARDED_BY(mutex_);  // by loop; 0: not reported yet
+  std::map<Peer, uint64_t> parts_from_ms_ GUARDED_BY(mutex_);
 };
 
 }  // namespace kindred

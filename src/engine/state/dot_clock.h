@@ -23,6 +23,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "base/hybrid_clock.h"
+#include "base/mutex.h"
 #include "causal/dot.h"
 #include "message/outbox.h"
 #include "message/record_messages.h"
@@ -85,9 +86,9 @@ class DotClock {
   std::set<Peer> TakeGuardedSentTo();
 
  private:
-  void HearLocked(uint64_t time);
+  void HearLocked(uint64_t time) REQUIRES(mutex_);
   // A node that does not know the cluster's time yet accepts any.
-  bool IsTooFarAhead(uint64_t time, uint64_t now_ms) const {
+  bool IsTooFarAhead(uint64_t time, uint64_t now_ms) const REQUIRES(mutex_) {
     return knows_time_.load(std::memory_order_relaxed) && clock_.TooFarAhead(time, TimeMs(now_ms));
   }
   uint64_t NamedAfterMs(uint64_t now_ms) const {
@@ -112,12 +113,12 @@ class DotClock {
   std::atomic<bool> knows_time_;
   std::atomic<bool> guarded_sent_{false};
   std::atomic<uint64_t> last_{0};  // of clock_, to be read without the lock
-  mutable std::mutex mutex_;
-  HybridClock clock_;
-  std::set<Peer> sent_to_;
-  std::deque<InFlight> in_flight_;  // by time
-  Decided own_;                     // `below` is worked out when asked for
-  absl::flat_hash_map<uint64_t, Decided> others_;
+  mutable Mutex mutex_;
+  HybridClock clock_ GUARDED_BY(mutex_);
+  std::set<Peer> sent_to_ GUARDED_BY(mutex_);
+  std::deque<InFlight> in_flight_ GUARDED_BY(mutex_);  // by time
+  Decided own_ GUARDED_BY(mutex_);                     // `below` is worked out when asked for
+  absl::flat_hash_map<uint64_t, Decided> others_ GUARDED_BY(mutex_);
 };
 
 // Whether repair may copy a version. Copies of an uncommitted one could let a failed write

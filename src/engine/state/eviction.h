@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <mutex>
 
+#include "base/mutex.h"
 #include "cache/key_uses.h"
 
 namespace kindred {
@@ -86,8 +87,8 @@ class Eviction {
   uint64_t evicted_keys() const { return evicted_keys_.load(std::memory_order_relaxed); }
 
  private:
-  mutable std::mutex mutex_;
-  EvictionSettings settings_;  // guarded by mutex_
+  mutable Mutex mutex_;
+  EvictionSettings settings_ GUARDED_BY(mutex_);
   std::atomic<Room> room_{Room::kSome};
   std::atomic<uint64_t> bytes_max_{0};  // of settings_
   std::atomic<Recount> recount_{Recount::kNot};

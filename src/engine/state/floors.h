@@ -8,11 +8,11 @@
 
 #include <cstdint>
 #include <map>
-#include <mutex>
 #include <optional>
 #include <span>
 #include <string>
 
+#include "base/mutex.h"
 #include "message/outbox.h"
 #include "request/cluster_view.h"
 #include "state/stripes.h"
@@ -36,10 +36,10 @@ class Floors {
   uint64_t TombstoneBytes() const;
 
  private:
-  mutable std::mutex mutex_;
-  std::map<uint32_t, Floor> held_;  // by vnode; guarded by mutex_, as all below
-  uint64_t keys_ = 0;
-  uint64_t key_bytes_ = 0;
+  mutable Mutex mutex_;
+  std::map<uint32_t, Floor> held_ GUARDED_BY(mutex_);  // by vnode
+  uint64_t keys_ GUARDED_BY(mutex_) = 0;
+  uint64_t key_bytes_ GUARDED_BY(mutex_) = 0;
 };
 
 struct HeldFloor {

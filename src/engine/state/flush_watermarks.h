@@ -8,10 +8,10 @@
 #include <array>
 #include <atomic>
 #include <cstdint>
-#include <mutex>
 #include <optional>
 #include <vector>
 
+#include "base/mutex.h"
 #include "replica/hints.h"
 #include "request/database_holds.h"
 #include "request/turn.h"
@@ -75,9 +75,9 @@ class FlushWatermarks {
   std::atomic<uint32_t> flushes_{0};
   std::array<std::atomic<uint32_t>, Stripe::kDatabases> counts_{};  // after their last flushes
   DatabaseHolds holds_;
-  std::mutex mutex_;
-  std::array<uint64_t, Stripe::kDatabases> flush_clocks_{};  // guarded by mutex_
-  std::array<Received, Stripe::kDatabases> received_{};      // likewise
+  Mutex mutex_;
+  std::array<uint64_t, Stripe::kDatabases> flush_clocks_ GUARDED_BY(mutex_){};
+  std::array<Received, Stripe::kDatabases> received_ GUARDED_BY(mutex_){};
 };
 
 }  // namespace kindred

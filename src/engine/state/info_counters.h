@@ -10,6 +10,7 @@
 #include <mutex>
 #include <vector>
 
+#include "base/mutex.h"
 #include "replica/stripe.h"
 #include "store/counts.h"
 
@@ -110,9 +111,10 @@ class InfoCounters {
   std::atomic<uint64_t> differing_keys_{0};
   std::atomic<size_t> to_compare_{0};
   std::atomic<size_t> returned_peers_{0};
-  mutable std::mutex mutex_;  // guards the members below
-  CatchingUp catching_up_;
-  std::vector<Counts::Number> far_keys_ = std::vector<Counts::Number>(Stripe::kDatabases);
+  mutable Mutex mutex_;
+  CatchingUp catching_up_ GUARDED_BY(mutex_);
+  std::vector<Counts::Number> far_keys_ GUARDED_BY(mutex_) =
+      std::vector<Counts::Number>(Stripe::kDatabases);
 };
 
 }  // namespace kindred

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/mutex.h"
 #include "message/gossip_messages.h"
 
 namespace kindred {
@@ -40,8 +41,8 @@ class KnownNodes {
 
  private:
   std::atomic<uint64_t> remove_after_ms_{0};
-  mutable std::mutex mutex_;
-  std::vector<KnownNode> nodes_;  // guarded by mutex_
+  mutable Mutex mutex_;
+  std::vector<KnownNode> nodes_ GUARDED_BY(mutex_);
 };
 
 }  // namespace kindred

@@ -14,6 +14,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/mutex.h"
+
 namespace kindred {
 
 class RequestedChange {
@@ -44,11 +46,12 @@ class RequestedChange {
   }
 
  private:
-  std::mutex mutex_;
-  bool is_running_ = false;  // guarded by mutex_, as all below
-  uint64_t last_number_ = 0;
-  std::optional<std::vector<std::string>> wanted_;
-  std::map<uint64_t, std::string> outcomes_;  // not yet taken; a session waits for each
+  Mutex mutex_;
+  bool is_running_ GUARDED_BY(mutex_) = false;
+  uint64_t last_number_ GUARDED_BY(mutex_) = 0;
+  std::optional<std::vector<std::string>> wanted_ GUARDED_BY(mutex_);
+  // Not yet taken; a session waits for each.
+  std::map<uint64_t, std::string> outcomes_ GUARDED_BY(mutex_);
 };
 
 }  // namespace kindred

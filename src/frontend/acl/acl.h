@@ -12,13 +12,13 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "acl/acl_log.h"
 #include "acl/acl_users.h"
+#include "base/mutex.h"
 #include "command/table.h"
 #include "request/request.h"
 #include "roster/current_roster.h"
@@ -80,7 +80,7 @@ class Acl {
   AclLog& log() { return log_; }
 
  private:
-  void ReadLocked();
+  void ReadLocked() REQUIRES(mutex_);
 
   const CurrentRoster& roster_;
   const ClusterState& cluster_;
@@ -89,11 +89,11 @@ class Acl {
   const OnUsers on_users_;
   AclLog log_;  // has its own lock
 
-  std::mutex mutex_;
+  Mutex mutex_;
   std::atomic<uint64_t> overrides_{0};  // how often override_ was set; written under mutex_
   std::atomic<uint64_t> followed_{0};   // the generation of now_; likewise
-  Edit override_;                       // guarded by mutex_, as all below
-  Snapshot now_;
+  Edit override_ GUARDED_BY(mutex_);
+  Snapshot now_ GUARDED_BY(mutex_);
 };
 
 }  // namespace kindred

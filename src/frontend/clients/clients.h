@@ -10,12 +10,12 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/mutex.h"
 #include "command/row.h"
 #include "message/channel_messages.h"
 
@@ -220,14 +220,14 @@ class Clients {
   bool HoldTooMuch() const;
   void Evict();
 
-  mutable std::mutex mutex_;
-  std::map<uint64_t, Client*> clients_;
+  mutable Mutex mutex_;
+  std::map<uint64_t, Client*> clients_ GUARDED_BY(mutex_);
   std::atomic<size_t> size_{0};
   std::atomic<size_t> entered_{0};
   std::atomic<uint64_t> memory_bytes_{0};  // Of all but those that are not to be evicted.
   std::atomic<uint64_t> memory_bytes_max_{0};
   std::atomic<uint64_t> grown_until_{0};  // The time that has been used, in bytes at that pace.
-  uint64_t last_id_;
+  uint64_t last_id_ GUARDED_BY(mutex_);
 };
 
 }  // namespace kindred

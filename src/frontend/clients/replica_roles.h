@@ -20,11 +20,11 @@
 
 #include <cstdint>
 #include <map>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "base/mutex.h"
 #include "channels/channel_directory.h"
 #include "clients/clients.h"
 #include "clients/shown_role.h"
@@ -79,8 +79,8 @@ class ReplicaRoles {
     std::optional<uint64_t> outdated_since_ms;
   };
 
-  bool SeesRolesLocked(Tracked& tracked) const;
-  void CorrectClientsLocked(uint64_t now_ms);
+  bool SeesRolesLocked(Tracked& tracked) const REQUIRES(mutex_);
+  void CorrectClientsLocked(uint64_t now_ms) REQUIRES(mutex_);
 
   const bool is_off_;
   const bool is_for_all_;
@@ -88,10 +88,10 @@ class ReplicaRoles {
   const ChannelDirectory& directory_;
   Subscribers& subscribers_;
 
-  std::mutex mutex_;
-  ShownRole role_;
-  uint64_t master_until_ms_ = 0;
-  std::map<Client*, Tracked> tracked_;
+  Mutex mutex_;
+  ShownRole role_ GUARDED_BY(mutex_);
+  uint64_t master_until_ms_ GUARDED_BY(mutex_) = 0;
+  std::map<Client*, Tracked> tracked_ GUARDED_BY(mutex_);
 };
 
 }  // namespace kindred

@@ -9,11 +9,11 @@
 
 #include <cstdint>
 #include <map>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <utility>
 
+#include "base/mutex.h"
 #include "clients/shown_role.h"
 #include "clients/subscribers.h"
 #include "request/cluster_view.h"
@@ -45,23 +45,25 @@ class Sentinel {
  private:
   using Address = std::pair<std::string, uint16_t>;
 
-  void PublishLocked(std::string channel, std::string message);
-  void PublishDownLocked(const ClusterView& view);
-  void PublishSwitchLocked(const ClusterView& view, const Address& next);
+  void PublishLocked(std::string channel, std::string message) REQUIRES(mutex_);
+  void PublishDownLocked(const ClusterView& view) REQUIRES(mutex_);
+  void PublishSwitchLocked(const ClusterView& view, const Address& next) REQUIRES(mutex_);
   // How events name the master, or one of its replicas.
-  std::string InstanceLocked(const Address& address) const;
+  std::string InstanceLocked(const Address& address) const REQUIRES(mutex_);
   Address AddressOf(const NodeInfo& node) const { return {node.host, PortOf(node)}; }
-  void NoteAvailableLocked(const ClusterView& view, uint64_t now_ms);
-  std::optional<size_t> ChooseLocked(const ClusterView& view, uint64_t now_ms) const;
+  void NoteAvailableLocked(const ClusterView& view, uint64_t now_ms) REQUIRES(mutex_);
+  std::optional<size_t> ChooseLocked(const ClusterView& view, uint64_t now_ms) const
+      REQUIRES(mutex_);
 
   const std::string name_;
   const bool tls_;
   Subscribers& subscribers_;
 
-  std::mutex mutex_;
-  std::map<std::string, uint64_t> settled_at_ms_;  // of the available members, by id
-  std::optional<Address> master_;                  // the last one
-  std::map<Address, bool> is_up_;                  // of the members, as it was published
+  Mutex mutex_;
+  std::map<std::string, uint64_t> settled_at_ms_
+      GUARDED_BY(mutex_);                             // of the available members, by id
+  std::optional<Address> master_ GUARDED_BY(mutex_);  // the last one
+  std::map<Address, bool> is_up_ GUARDED_BY(mutex_);  // of the members, as it was published
 };
 
 }  // namespace kindred

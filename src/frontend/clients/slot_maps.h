@@ -10,12 +10,12 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "base/mutex.h"
 #include "request/cluster_view.h"
 
 namespace kindred {
@@ -63,10 +63,11 @@ class SlotMaps {
   bool WasJustFetched(std::string_view host, uint64_t now_ms) const;
 
  private:
-  mutable std::mutex mutex_;
-  std::shared_ptr<const History> history_;
-  uint64_t last_number_ = 0;
-  std::deque<std::pair<std::string, uint64_t>> fetches_;  // The last few: host and time.
+  mutable Mutex mutex_;
+  std::shared_ptr<const History> history_ GUARDED_BY(mutex_);
+  uint64_t last_number_ GUARDED_BY(mutex_) = 0;
+  // The last few: host and time.
+  std::deque<std::pair<std::string, uint64_t>> fetches_ GUARDED_BY(mutex_);
 };
 
 }  // namespace kindred

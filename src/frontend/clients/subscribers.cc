@@ -127,7 +127,7 @@ void Subscribers::DeliverTo(bool on_sentinel_port, Publish published, uint64_t b
                             const Accepts& on_cluster_port) {
   const auto shared = std::make_shared<const Publish>(std::move(published));
   std::lock_guard lock(mutex_);
-  const auto post = [&](ChannelKind by, const Topic& topic) {
+  const auto post = [&](ChannelKind by, const Topic& topic) REQUIRES(mutex_) {
     const Message message{shared, by == ChannelKind::kPattern ? topic.name : nullptr};
     std::optional<bool> accepted;
     for (Client* client : topic.clients) {

@@ -12,7 +12,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <set>
 #include <string>
 #include <string_view>
@@ -21,6 +20,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
+#include "base/mutex.h"
 #include "channels/channel_directory.h"
 #include "clients/clients.h"
 #include "clients/mailbox.h"
@@ -85,12 +85,12 @@ class Subscribers {
 
   void DeliverTo(bool on_sentinel_port, Publish published, uint64_t bytes_max,
                  const Accepts& on_cluster_port);
-  void DropLocked(Client* client, ChannelKind kind, std::string_view name);
-  void PostLocked(Client* client, Message message, uint64_t bytes_max);
+  void DropLocked(Client* client, ChannelKind kind, std::string_view name) REQUIRES(mutex_);
+  void PostLocked(Client* client, Message message, uint64_t bytes_max) REQUIRES(mutex_);
 
-  mutable std::mutex mutex_;
-  absl::flat_hash_map<Client*, Subscriber> subscribers_;
-  std::array<ByName<Topic>, kChannelKinds> topics_;  // by ChannelKind
+  mutable Mutex mutex_;
+  absl::flat_hash_map<Client*, Subscriber> subscribers_ GUARDED_BY(mutex_);
+  std::array<ByName<Topic>, kChannelKinds> topics_ GUARDED_BY(mutex_);  // by ChannelKind
 };
 
 }  // namespace kindred

@@ -55,7 +55,7 @@ void Tracking::NoteMinorityReads(const Client& client) {
 bool Tracking::AddTargetLocked(uint64_t id) {
   any_.store(true, std::memory_order_relaxed);  // before a target is found, which may be leaving
   bool exists = false;
-  clients_.With(id, [&](Client& found) {
+  clients_.With(id, [&](Client& found) REQUIRES(mutex_) {
     targets_[id] = &found;
     exists = true;
   });

@@ -17,7 +17,6 @@
 #include <deque>
 #include <list>
 #include <map>
-#include <mutex>
 #include <optional>
 #include <set>
 #include <string>
@@ -26,6 +25,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "base/mutex.h"
 #include "channels/channel_directory.h"
 #include "clients/clients.h"
 #include "clients/joined_changes.h"
@@ -116,18 +116,18 @@ class Tracking {
   };
   using ReadKeys = std::list<ReadKey>;
 
-  bool AddTargetLocked(uint64_t id);
-  bool TellTargetLocked(uint64_t id, const KeysChanged& changed);
-  void TellBrokenLocked(Tracker& tracker);
-  void EndLocked(Client* client);
-  void DropPrefixesLocked(const Tracker& tracker);
-  void RememberLocked(uint64_t client, std::string_view key);
-  void ForgetReadsLocked();
-  void ForgetRecentLocked();
-  void TellLocked(Tracker& tracker, const KeysChanged& changed);
-  void TellReadersLocked(ReadKeys::iterator key, uint64_t writer);
-  void BroadcastLocked(const KeysChanged& sorted);
-  void ForgetSomeLocked();
+  bool AddTargetLocked(uint64_t id) REQUIRES(mutex_);
+  bool TellTargetLocked(uint64_t id, const KeysChanged& changed) REQUIRES(mutex_);
+  void TellBrokenLocked(Tracker& tracker) REQUIRES(mutex_);
+  void EndLocked(Client* client) REQUIRES(mutex_);
+  void DropPrefixesLocked(const Tracker& tracker) REQUIRES(mutex_);
+  void RememberLocked(uint64_t client, std::string_view key) REQUIRES(mutex_);
+  void ForgetReadsLocked() REQUIRES(mutex_);
+  void ForgetRecentLocked() REQUIRES(mutex_);
+  void TellLocked(Tracker& tracker, const KeysChanged& changed) REQUIRES(mutex_);
+  void TellReadersLocked(ReadKeys::iterator key, uint64_t writer) REQUIRES(mutex_);
+  void BroadcastLocked(const KeysChanged& sorted) REQUIRES(mutex_);
+  void ForgetSomeLocked() REQUIRES(mutex_);
 
   Clients& clients_;
   Subscribers& subscribers_;
@@ -136,20 +136,22 @@ class Tracking {
   std::atomic<bool> may_have_batches_{false};
   uint64_t next_tick_ms_ = 0;  // owned by the loop that calls OnTick
 
-  mutable std::mutex mutex_;
-  std::map<uint64_t, Tracker> trackers_;  // by the client's id; guarded by mutex_, as below
-  std::map<uint64_t, Client*> targets_;   // of redirects
-  ReadKeys keys_;                         // oldest first
-  absl::flat_hash_map<std::string_view, ReadKeys::iterator, NameHash> keys_by_name_;
-  std::map<size_t, ByName<std::set<uint64_t>>> prefixes_;  // BCAST: ids by length, then by prefix
-  size_t items_ = 0;
-  size_t minority_readers_ = 0;
-  uint64_t keys_max_ = 0;
-  uint64_t changes_ = 0;
-  std::deque<RecentChange> recent_;  // the last of these
-  JoinedChanges joined_;
-  RedirectSender sender_;
-  RedirectWatchdog watchdog_;
+  mutable Mutex mutex_;
+  std::map<uint64_t, Tracker> trackers_ GUARDED_BY(mutex_);  // by the client's id
+  std::map<uint64_t, Client*> targets_ GUARDED_BY(mutex_);   // of redirects
+  ReadKeys keys_ GUARDED_BY(mutex_);                         // oldest first
+  absl::flat_hash_map<std::string_view, ReadKeys::iterator, NameHash> keys_by_name_
+      GUARDED_BY(mutex_);
+  // BCAST: ids by length, then by prefix.
+  std::map<size_t, ByName<std::set<uint64_t>>> prefixes_ GUARDED_BY(mutex_);
+  size_t items_ GUARDED_BY(mutex_) = 0;
+  size_t minority_readers_ GUARDED_BY(mutex_) = 0;
+  uint64_t keys_max_ GUARDED_BY(mutex_) = 0;
+  uint64_t changes_ GUARDED_BY(mutex_) = 0;
+  std::deque<RecentChange> recent_ GUARDED_BY(mutex_);  // the last of these
+  JoinedChanges joined_ GUARDED_BY(mutex_);
+  RedirectSender sender_ GUARDED_BY(mutex_);
+  RedirectWatchdog watchdog_ GUARDED_BY(mutex_);
 };
 
 }  // namespace kindred

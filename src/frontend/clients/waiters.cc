@@ -98,7 +98,7 @@ void Waiters::Release(Client* client) {
 
 std::vector<Waiters::Key> Waiters::Awaited(std::vector<Key> keys, uint64_t last_waiter) const {
   std::lock_guard lock(mutex_);
-  std::erase_if(keys, [&](const Key& key) {
+  std::erase_if(keys, [&](const Key& key) REQUIRES(mutex_) {
     return !IsAwaitedLocked(key.name, {key.db, writes_ + 1, last_waiter});
   });
   return keys;
@@ -150,7 +150,7 @@ void Waiters::PassHoldsLocked(const Waiter& from, const Key& to) {
 void Waiters::ReleaseServedLocked(const std::string& key) {
   const auto found = holds_.find(key);
   if (found == holds_.end()) return;
-  std::erase_if(found->second, [&](const auto& hold) {
+  std::erase_if(found->second, [&](const auto& hold) REQUIRES(mutex_) {
     const auto& [client, write] = hold;
     if (IsAwaitedLocked(key, write)) return false;
     std::set<std::string>& keys = held_.at(client).keys;

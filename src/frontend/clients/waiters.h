@@ -20,7 +20,6 @@
 #include <atomic>
 #include <cstdint>
 #include <map>
-#include <mutex>
 #include <optional>
 #include <set>
 #include <string>
@@ -28,6 +27,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/node_hash_map.h"
+#include "base/mutex.h"
 #include "channels/channel_directory.h"
 #include "clients/clients.h"
 #include "message/channel_messages.h"
@@ -110,26 +110,28 @@ class Waiters {
     uint32_t losses = 0;
   };
 
-  bool IsAwaitedLocked(const std::string& key, const Write& write) const;
-  void HoldLocked(Client* client, const Key& key, uint64_t last_waiter);
-  void PassHoldsLocked(const Waiter& from, const Key& to);
-  void ReleaseServedLocked(const std::string& key);
-  void ReleaseLocked(Client* client);
-  void WakeLocked(const std::string& key);
+  bool IsAwaitedLocked(const std::string& key, const Write& write) const REQUIRES(mutex_);
+  void HoldLocked(Client* client, const Key& key, uint64_t last_waiter) REQUIRES(mutex_);
+  void PassHoldsLocked(const Waiter& from, const Key& to) REQUIRES(mutex_);
+  void ReleaseServedLocked(const std::string& key) REQUIRES(mutex_);
+  void ReleaseLocked(Client* client) REQUIRES(mutex_);
+  void WakeLocked(const std::string& key) REQUIRES(mutex_);
 
   ChannelDirectory& directory_;
   std::atomic<bool> any_{false};
   std::atomic<uint64_t> last_number_{0};
-  mutable std::mutex mutex_;
-  absl::node_hash_map<std::string, std::map<std::string, Line>> lines_;  // by key, then by name
-  absl::flat_hash_map<Client*, Waiter> waiters_;
-  std::map<Client*, Held> held_;
-  absl::node_hash_map<std::string, std::map<Client*, Write>> holds_;  // by key, then by writer
-  size_t starving_ = 0;  // waiters that have lost too often
-  uint64_t writes_ = 0;
-  uint32_t interest_seconds_left_ = 0;
-  uint32_t turn_seconds_left_ = 0;
-  uint32_t missing_seconds_left_ = 0;  // see may_miss_changes
+  mutable Mutex mutex_;
+  // By key, then by name.
+  absl::node_hash_map<std::string, std::map<std::string, Line>> lines_ GUARDED_BY(mutex_);
+  absl::flat_hash_map<Client*, Waiter> waiters_ GUARDED_BY(mutex_);
+  std::map<Client*, Held> held_ GUARDED_BY(mutex_);
+  absl::node_hash_map<std::string, std::map<Client*, Write>> holds_
+      GUARDED_BY(mutex_);                   // by key, then by writer
+  size_t starving_ GUARDED_BY(mutex_) = 0;  // waiters that have lost too often
+  uint64_t writes_ GUARDED_BY(mutex_) = 0;
+  uint32_t interest_seconds_left_ GUARDED_BY(mutex_) = 0;
+  uint32_t turn_seconds_left_ GUARDED_BY(mutex_) = 0;
+  uint32_t missing_seconds_left_ GUARDED_BY(mutex_) = 0;  // see may_miss_changes
 };
 
 }  // namespace kindred

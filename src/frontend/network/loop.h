@@ -19,7 +19,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <span>
 #include <string>
 #include <thread>
@@ -29,6 +28,7 @@
 
 #include "absl/container/btree_set.h"
 #include "absl/container/flat_hash_map.h"
+#include "base/mutex.h"
 #include "network/acceptor.h"
 #include "network/connection.h"
 #include "network/gate.h"
@@ -205,8 +205,8 @@ class Loop final : public LoopHost {
   std::thread thread_;                                       // of the owner
 
   std::atomic<bool> drained_{false};
-  mutable std::mutex search_mutex_;
-  Search search_;  // guarded by search_mutex_
+  mutable Mutex search_mutex_;
+  Search search_ GUARDED_BY(search_mutex_);
 
   // Of the loop's thread.
   uv_loop_t uv_;

@@ -183,8 +183,9 @@ void Loop::BeginSearch(Seeds::Settings settings, bool seeks) {
   seeds_ = std::make_unique<Seeds>(
       &uv_, std::move(settings),
       [this](const std::string& host, uint16_t port) { return links_.DialSeed(host, port); });
-  search_.state = node_.seeker().state();
   search_from_ms_ = uv_now(&uv_) + (seeks ? 0 : kMembersFirstMs);
+  std::lock_guard lock(search_mutex_);
+  search_.state = node_.seeker().state();
 }
 
 bool Loop::OnSeedDown(const DialedLink::Target& target, const std::string& why, bool refused) {

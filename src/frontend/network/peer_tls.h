@@ -16,11 +16,11 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 
 #include "absl/status/status.h"
+#include "base/mutex.h"
 #include "config/config.h"
 #include "config/host.h"
 #include "message/handshake_messages.h"
@@ -87,8 +87,8 @@ class PeerTls {
     TlsClaim claim;       // on the accepted one
   };
 
-  bool HaveMembersLinkedByTlsLocked(const ClusterView& view) const;
-  std::string TroubleLocked(const ClusterView& view) const;
+  bool HaveMembersLinkedByTlsLocked(const ClusterView& view) const REQUIRES(mutex_);
+  std::string TroubleLocked(const ClusterView& view) const REQUIRES(mutex_);
 
   const TlsSettings::Peers mode_;
   const TlsContext& context_;
@@ -96,11 +96,11 @@ class PeerTls {
   ClusterState& cluster_;
   std::atomic<bool> is_required_{false};  // never false again
 
-  mutable std::mutex mutex_;
-  bool seeks_;  // guarded by mutex_, as all below
-  bool is_stored_ = false;
-  std::map<std::string, KnownPeer> peers_;  // by id
-  std::string told_trouble_;                // to the log
+  mutable Mutex mutex_;
+  bool seeks_ GUARDED_BY(mutex_);
+  bool is_stored_ GUARDED_BY(mutex_) = false;
+  std::map<std::string, KnownPeer> peers_ GUARDED_BY(mutex_);  // by id
+  std::string told_trouble_ GUARDED_BY(mutex_);                // to the log
 };
 
 }  // namespace kindred

@@ -376,7 +376,7 @@ Config Server::config() const {
 }
 
 void Server::PublishConfigLocked() {
-  auto publish = [this](std::string_view name, std::atomic<uint64_t>* number) {
+  auto publish = [this](std::string_view name, std::atomic<uint64_t>* number) REQUIRES(mutex_) {
     number->store(static_cast<uint64_t>(config_.GetNumber(name)), std::memory_order_relaxed);
   };
   publish("request-timeout-ms", &request_timeout_ms_);
@@ -409,7 +409,8 @@ void Server::PublishConfigLocked() {
   acl_sources_.set_all_channels(config_.GetText("acl-pubsub-default") == "allchannels");
   publish("acllog-max-len", &acl_log_entries_max_);
   publish("latency-tracking", &tracks_latency_);
-  const auto configure = [this](CommandLog& log, std::string_view least, std::string_view size) {
+  const auto configure = [this](CommandLog& log, std::string_view least,
+                                std::string_view size) REQUIRES(mutex_) {
     log.Configure(static_cast<uint64_t>(config_.GetNumber(least)),  // -1 turns it off.
                   static_cast<uint64_t>(config_.GetNumber(size)));
   };

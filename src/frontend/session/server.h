@@ -9,7 +9,6 @@
 
 #include <atomic>
 #include <cstdint>
-#include <mutex>
 #include <optional>
 #include <span>
 #include <string>
@@ -20,6 +19,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "acl/acl.h"
 #include "acl/acl_sources.h"
+#include "base/mutex.h"
 #include "clients/clients.h"
 #include "clients/monitors.h"
 #include "clients/pause.h"
@@ -201,7 +201,7 @@ class Server {
     std::atomic<uint64_t> soft_bytes{0};
     std::atomic<uint64_t> soft_s{0};
   };
-  void PublishConfigLocked();
+  void PublishConfigLocked() REQUIRES(mutex_);
   absl::Status ConfigureTls(const Config& config);
   bool PermitsIndex(const Indexes::Access& access);
   void EndDeniedSubscriptions(const AclUsers& users);
@@ -233,7 +233,7 @@ class Server {
   Statistics statistics_;
   CommandStatistics command_statistics_;
   ErrorStatistics errors_;
-  std::mutex scripts_mutex_;  // of who counts for them
+  Mutex scripts_mutex_;  // of who counts for them
   HotKeys hot_keys_;
   LoadHistory load_history_;
   CommandLogs command_logs_;
@@ -245,10 +245,10 @@ class Server {
   RdbSaver* saver_ = nullptr;
   LastBackup last_backup_{shared_.store()};
 
-  mutable std::mutex mutex_;
-  Config config_;             // Guarded by mutex_.
-  KeptEvents kept_events_;    // Likewise.
-  std::mutex rewrite_mutex_;  // Held while the configuration file is rewritten.
+  mutable Mutex mutex_;
+  Config config_ GUARDED_BY(mutex_);
+  KeptEvents kept_events_ GUARDED_BY(mutex_);
+  Mutex rewrite_mutex_;  // Held while the configuration file is rewritten.
 
   const uint64_t memory_limit_bytes_;
   std::atomic<uint64_t> used_memory_peak_bytes_{0};

@@ -7,11 +7,11 @@
 #include <atomic>
 #include <cstdint>
 #include <deque>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/mutex.h"
 #include "command/row.h"
 
 namespace kindred {
@@ -55,10 +55,10 @@ class CommandLog {
   void Reset();
 
  private:
-  mutable std::mutex mutex_;
-  std::deque<LoggedCommand> commands_;  // The newest first.
-  uint64_t next_id_ = 0;
-  uint64_t size_max_ = 0;
+  mutable Mutex mutex_;
+  std::deque<LoggedCommand> commands_ GUARDED_BY(mutex_);  // The newest first.
+  uint64_t next_id_ GUARDED_BY(mutex_) = 0;
+  uint64_t size_max_ GUARDED_BY(mutex_) = 0;
   std::atomic<uint64_t> measure_min_{UINT64_MAX};  // read without the lock
 };
 

@@ -7,9 +7,9 @@
 
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <vector>
 
+#include "base/mutex.h"
 #include "command/row.h"
 #include "stats/hot_table.h"
 #include "stats/sampler.h"
@@ -30,8 +30,8 @@ class LoopHotKeys {
  private:
   Sampler sampler_;  // The loop's own, like the next.
   size_t turn_ = 0;  // With which of many keys to begin.
-  std::mutex mutex_;
-  HotTable table_;  // Guarded by mutex_.
+  Mutex mutex_;
+  HotTable table_ GUARDED_BY(mutex_);
 };
 
 // Any thread; one lock, which the loops do not take to count.
@@ -45,8 +45,8 @@ class HotKeys {
   std::vector<HotKey> Hottest(size_t count, uint64_t now_ms);
 
  private:
-  std::mutex mutex_;
-  std::vector<std::unique_ptr<LoopHotKeys>> loops_;  // Null: not asked for yet.
+  Mutex mutex_;
+  std::vector<std::unique_ptr<LoopHotKeys>> loops_ GUARDED_BY(mutex_);  // Null: not asked for yet.
 };
 
 }  // namespace kindred

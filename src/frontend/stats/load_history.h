@@ -9,11 +9,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <mutex>
 #include <optional>
 #include <span>
 #include <vector>
 
+#include "base/mutex.h"
 #include "stats/command_statistics.h"
 
 namespace kindred {
@@ -48,9 +48,9 @@ class LoadHistory {
     LatencyCounts times;
   };
 
-  mutable std::mutex mutex_;
-  std::optional<Sums> last_;
-  std::deque<LoadSample> samples_;
+  mutable Mutex mutex_;
+  std::optional<Sums> last_ GUARDED_BY(mutex_);
+  std::deque<LoadSample> samples_ GUARDED_BY(mutex_);
 };
 
 }  // namespace kindred

@@ -11,6 +11,8 @@
 #include <mutex>
 #include <utility>
 
+#include "base/mutex.h"
+
 namespace kindred {
 
 // Written by one loop, read by any thread.
@@ -55,16 +57,16 @@ class PerLoop {
   }
 
  private:
-  Sums SumLocked() const {
+  Sums SumLocked() const REQUIRES(mutex_) {
     Sums sums = zero_;
     for (const auto& [loop, numbers] : loops_) numbers->AddTo(&sums);
     return sums;
   }
 
   const Sums zero_;
-  mutable std::mutex mutex_;
-  std::map<uint32_t, std::unique_ptr<Numbers>> loops_;
-  Sums base_;  // at the last Reset
+  mutable Mutex mutex_;
+  std::map<uint32_t, std::unique_ptr<Numbers>> loops_ GUARDED_BY(mutex_);
+  Sums base_ GUARDED_BY(mutex_);  // at the last Reset
 };
 
 }  // namespace kindred

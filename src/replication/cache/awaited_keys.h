@@ -8,12 +8,12 @@
 
 #include <atomic>
 #include <cstdint>
-#include <mutex>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "base/mutex.h"
 
 namespace kindred {
 
@@ -38,8 +38,8 @@ class AwaitedKeys {
 
  private:
   std::atomic<bool> is_empty_{true};
-  mutable std::mutex mutex_;
-  absl::flat_hash_map<uint64_t, uint32_t> holds_;  // by hash; guarded by mutex_
+  mutable Mutex mutex_;
+  absl::flat_hash_map<uint64_t, uint32_t> holds_ GUARDED_BY(mutex_);  // by hash
 };
 
 }  // namespace kindred

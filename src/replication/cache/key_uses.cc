@@ -96,7 +96,7 @@ void KeyUses::set_rules(const Rules& rules) {
 }
 
 KeyUses::Rules KeyUses::rules() const {
-  std::shared_lock lock(mutex_);
+  ReaderLock lock(mutex_);
   return rules_;
 }
 
@@ -142,17 +142,19 @@ inline bool KeyUses::TryCount(uint32_t hash, uint32_t random) {
 }
 
 void KeyUses::Count(std::span<const uint32_t> hashes) {
-  std::shared_lock lock(mutex_);
+  mutex_.lock_shared();
   uint32_t number = counted_.fetch_add(hashes.size(), std::memory_order_relaxed);
   for (const uint32_t hash : hashes) Fetch(hash);
   for (const uint32_t hash : hashes) {
     // Keys that crowd one bucket end this at the shard's limit.
     while (!TryCount(hash, ++number * kGoldenRatio)) {
-      lock.unlock();
-      Resize(shards_[hash >> kTagBits]);
-      lock.lock();
+      Shard& shard = shards_[hash >> kTagBits];
+      mutex_.unlock_shared();
+      Resize(shard);
+      mutex_.lock_shared();
     }
   }
+  mutex_.unlock_shared();
 }
 
 void KeyUses::Insert(Shard& shard, uint64_t entry) {
@@ -193,7 +195,7 @@ void KeyUses::Resize(Shard& shard) {
 
 std::vector<KeyUsage> KeyUses::Find(std::span<const uint32_t> hashes) const {
   std::vector<KeyUsage> usages(hashes.size());
-  std::shared_lock lock(mutex_);
+  ReaderLock lock(mutex_);
   for (size_t i = 0; i < hashes.size(); ++i) {
     if (i + kFetchedAhead < hashes.size()) Fetch(hashes[i + kFetchedAhead]);
     const Shard& shard = shards_[hashes[i] >> kTagBits];

@@ -16,10 +16,11 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <shared_mutex>
 #include <span>
 #include <string_view>
 #include <vector>
+
+#include "base/mutex.h"
 
 namespace kindred {
 
@@ -75,23 +76,23 @@ class KeyUses {
     std::atomic<uint32_t> forgotten{0};  // the time of the latest use that it has dropped
   };
 
-  void Fetch(uint32_t hash) const;
-  bool TryCount(uint32_t hash, uint32_t random);
-  void Insert(Shard& shard, uint64_t entry);
+  void Fetch(uint32_t hash) const REQUIRES_SHARED(mutex_);
+  bool TryCount(uint32_t hash, uint32_t random) REQUIRES_SHARED(mutex_);
+  void Insert(Shard& shard, uint64_t entry) REQUIRES_SHARED(mutex_);
   size_t NextSizeOf(const Shard& shard) const;
   void Resize(Shard& shard);
   uint32_t TenthsSince(uint32_t time) const;
-  KeyUsage UsageOf(uint64_t entry) const;
+  KeyUsage UsageOf(uint64_t entry) const REQUIRES_SHARED(mutex_);
 
   // Shared for the cells; exclusive to change the rules or the size of a shard.
-  mutable std::shared_mutex mutex_;
+  mutable SharedMutex mutex_;
   std::atomic<uint32_t> counted_{0};  // the source of random numbers
-  Rules rules_;
+  Rules rules_ GUARDED_BY(mutex_);
   std::atomic<uint32_t> now_{0};  // tenths of a second
   std::atomic<size_t> bytes_max_{0};
   std::atomic<size_t> bytes_{0};
   std::atomic<bool> was_full_{false};
-  std::vector<Shard> shards_{kShards};
+  std::vector<Shard> shards_ GUARDED_BY(mutex_){kShards};
 };
 
 }  // namespace kindred

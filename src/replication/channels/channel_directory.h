@@ -16,7 +16,6 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,6 +23,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/inlined_vector.h"
 #include "base/hash.h"
+#include "base/mutex.h"
 #include "message/outbox.h"
 
 namespace kindred {
@@ -75,19 +75,21 @@ class ChannelDirectory {
   };
   using Where = absl::InlinedVector<AtLoop, 1>;  // in no order; none with 0 clients
 
-  void SetLocked(const AtLoop& at, ChannelKind kind, std::string_view name);
+  void SetLocked(const AtLoop& at, ChannelKind kind, std::string_view name) REQUIRES(mutex_);
   template <typename Voids>
-  void ForgetLocked(const Voids& voids);
-  void SetInterestsLocked(Peer peer, const EventInterests& interests);
+  void ForgetLocked(const Voids& voids) REQUIRES(mutex_);
+  void SetInterestsLocked(Peer peer, const EventInterests& interests) REQUIRES(mutex_);
   static uint64_t Sum(const Where& where, const Counts& counts);
-  const ByName<Where>& Of(ChannelKind kind) const { return names_[static_cast<size_t>(kind)]; }
+  const ByName<Where>& Of(ChannelKind kind) const REQUIRES(mutex_) {
+    return names_[static_cast<size_t>(kind)];
+  }
 
   std::atomic<bool> empty_{true};
   std::atomic<uint32_t> wanted_events_{0};
-  mutable std::mutex mutex_;
-  std::array<ByName<Where>, kChannelKinds> names_;  // by ChannelKind; guarded by mutex_, as below
-  std::map<Peer, uint64_t> lives_;                  // in which each node has told what is here
-  std::map<Peer, EventInterests> interests_;
+  mutable Mutex mutex_;
+  std::array<ByName<Where>, kChannelKinds> names_ GUARDED_BY(mutex_);  // by ChannelKind
+  std::map<Peer, uint64_t> lives_ GUARDED_BY(mutex_);  // in which each node has told what is here
+  std::map<Peer, EventInterests> interests_ GUARDED_BY(mutex_);
 };
 
 }  // namespace kindred

@@ -82,7 +82,7 @@ void EventDelivery::OnTick(uint64_t now_ms, std::span<const Peer> members, const
   if (now_ms < next_round_ms_) return;
   next_round_ms_ = now_ms + kResendMs;
   for (auto& [peer, queue] : queues_) queue.Follow(directory_.LifeOf(peer));
-  std::erase_if(queues_, [&](const auto& each) {
+  std::erase_if(queues_, [&](const auto& each) REQUIRES(mutex_) {
     const auto& [peer, queue] = each;
     const bool is_silent = queue.life == 0 && std::ranges::count(just_met_, peer) == 0;
     return is_silent || std::ranges::count(members, peer) == 0;

@@ -21,12 +21,12 @@
 #include <deque>
 #include <functional>
 #include <map>
-#include <mutex>
 #include <span>
 #include <string>
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
+#include "base/mutex.h"
 #include "base/rule.h"
 #include "channels/channel_directory.h"
 #include "message/outbox.h"
@@ -87,20 +87,21 @@ class EventDelivery {
     void Follow(uint64_t its_life);
   };
 
-  bool IsRepeatLocked(uint64_t id);
-  void MeetLocked(std::span<const Peer> members, uint64_t now_ms);
+  bool IsRepeatLocked(uint64_t id) REQUIRES(mutex_);
+  void MeetLocked(std::span<const Peer> members, uint64_t now_ms) REQUIRES(mutex_);
 
   const ChannelDirectory& directory_;
   const Rule resends_;
   const Rule drops_repeats_;
-  mutable std::mutex mutex_;
-  std::map<Peer, Queue> queues_;  // guarded by mutex_, as all below
-  absl::flat_hash_set<uint64_t> recent_, older_;
-  std::map<Peer, uint64_t> met_ms_;  // of the other members
-  std::vector<Peer> just_met_;
-  KeyEvents doubted_;
-  uint64_t round_ = 0;  // of resending
-  uint64_t next_round_ms_ = 0;
+  mutable Mutex mutex_;
+  std::map<Peer, Queue> queues_ GUARDED_BY(mutex_);
+  absl::flat_hash_set<uint64_t> recent_ GUARDED_BY(mutex_);
+  absl::flat_hash_set<uint64_t> older_ GUARDED_BY(mutex_);
+  std::map<Peer, uint64_t> met_ms_ GUARDED_BY(mutex_);  // of the other members
+  std::vector<Peer> just_met_ GUARDED_BY(mutex_);
+  KeyEvents doubted_ GUARDED_BY(mutex_);
+  uint64_t round_ GUARDED_BY(mutex_) = 0;  // of resending
+  uint64_t next_round_ms_ GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace kindred

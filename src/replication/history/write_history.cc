@@ -47,7 +47,9 @@ void WriteHistory::AddAll(std::string_view entries, uint64_t first, uint64_t las
 
 void WriteHistory::ForgetOld(uint64_t now_ms) {
   std::lock_guard lock(mutex_);
-  const auto kept_ms = [this] { return bytes_ > kLongKeptBytes ? kBusyKeptMs : kKeptMs; };
+  const auto kept_ms = [this]() REQUIRES(mutex_) {
+    return bytes_ > kLongKeptBytes ? kBusyKeptMs : kKeptMs;
+  };
   while (!chunks_.empty() && chunks_.front().added_ms + kept_ms() < now_ms) DropOldestLocked();
 }
 

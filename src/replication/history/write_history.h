@@ -13,12 +13,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "base/mutex.h"
 #include "history/history_entry.h"
 #include "message/retry_messages.h"
 
@@ -54,13 +54,13 @@ class WriteHistory {
   };
 
   // Returns the bytes of `*entry`; none if it is not there.
-  std::string_view FindLocked(const Dot& version, HistoryEntry* entry) const;
-  void DropOldestLocked();
+  std::string_view FindLocked(const Dot& version, HistoryEntry* entry) const REQUIRES(mutex_);
+  void DropOldestLocked() REQUIRES(mutex_);
 
   const size_t bytes_max_;
-  mutable std::mutex mutex_;  // guards what follows
-  std::deque<Chunk> chunks_;  // oldest first
-  size_t bytes_ = 0;
+  mutable Mutex mutex_;
+  std::deque<Chunk> chunks_ GUARDED_BY(mutex_);  // oldest first
+  size_t bytes_ GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace kindred

@@ -12,8 +12,9 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <mutex>
 #include <optional>
+
+#include "base/mutex.h"
 
 namespace kindred {
 
@@ -51,20 +52,20 @@ class Pacer {
 
  private:
   // Learns the usual wait from it, too.
-  uint32_t NextPercent(double mean_ms, uint64_t now_ms);
+  uint32_t NextPercent(double mean_ms, uint64_t now_ms) REQUIRES(mutex_);
 
   std::atomic<uint64_t> rate_bytes_{1};
   std::atomic<uint32_t> percent_{kFull};
   std::atomic<uint32_t> floor_{kFloor};
   std::atomic<bool> has_worked_{false};  // in this window
-  std::mutex mutex_;                     // guards the rest
-  uint64_t window_end_ms_ = 0;
-  uint64_t clients_ms_ = 0;  // when there last were some
-  uint64_t active_ms_ = 0;
-  uint64_t harmed_ms_ = 0;
-  uint64_t count_ = 0;
-  uint64_t sum_ms_ = 0;
-  std::optional<double> usual_ms_;
+  Mutex mutex_;
+  uint64_t window_end_ms_ GUARDED_BY(mutex_) = 0;
+  uint64_t clients_ms_ GUARDED_BY(mutex_) = 0;  // when there last were some
+  uint64_t active_ms_ GUARDED_BY(mutex_) = 0;
+  uint64_t harmed_ms_ GUARDED_BY(mutex_) = 0;
+  uint64_t count_ GUARDED_BY(mutex_) = 0;
+  uint64_t sum_ms_ GUARDED_BY(mutex_) = 0;
+  std::optional<double> usual_ms_ GUARDED_BY(mutex_);
 };
 
 }  // namespace kindred

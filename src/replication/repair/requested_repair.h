@@ -10,6 +10,8 @@
 #include <mutex>
 #include <optional>
 
+#include "base/mutex.h"
+
 namespace kindred {
 
 struct RepairReport {
@@ -58,9 +60,9 @@ class RequestedRepair {
   }
 
  private:
-  mutable std::mutex mutex_;
-  RepairReport report_;  // guarded by mutex_
-  bool is_new_ = false;  // the same
+  mutable Mutex mutex_;
+  RepairReport report_ GUARDED_BY(mutex_);
+  bool is_new_ GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace kindred

@@ -18,7 +18,6 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <mutex>
 #include <optional>
 #include <span>
 #include <string>
@@ -27,6 +26,7 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
+#include "base/mutex.h"
 #include "causal/record.h"
 #include "store/store.h"
 
@@ -120,11 +120,13 @@ class Hints {
   using ByTarget = std::map<std::string, Target, std::less<>>;
 
   static bool Decode(std::string_view key, std::string_view value, Kept* kept);
-  void Load();
-  void Put(const std::string& target, const std::string& key, Kept kept);
-  ByKey::iterator Remove(ByTarget::iterator target, ByKey::iterator hint, Batch* batch);
-  void Commit(Batch batch);
-  void Add(const std::string& target, const std::string& key, Kept next, Batch* batch);
+  void Load() REQUIRES(mutex_);
+  void Put(const std::string& target, const std::string& key, Kept kept) REQUIRES(mutex_);
+  ByKey::iterator Remove(ByTarget::iterator target, ByKey::iterator hint, Batch* batch)
+      REQUIRES(mutex_);
+  void Commit(Batch batch) REQUIRES(mutex_);
+  void Add(const std::string& target, const std::string& key, Kept next, Batch* batch)
+      REQUIRES(mutex_);
 
   Store& store_;
   const Limits limits_;
@@ -132,12 +134,12 @@ class Hints {
   std::atomic<uint64_t> sequence_{0};
   std::atomic<uint64_t> given_up_{0};
   std::atomic<uint64_t> refused_{0};
-  mutable std::mutex mutex_;
-  ByTarget by_target_;  // guarded by mutex_, as all below; no target without hints
-  uint64_t bytes_ = 0;
-  uint64_t last_number_ = 0;
-  uint64_t refused_before_ = 0;
-  uint64_t epoch_ = 0;
+  mutable Mutex mutex_;
+  ByTarget by_target_ GUARDED_BY(mutex_);  // no target without hints
+  uint64_t bytes_ GUARDED_BY(mutex_) = 0;
+  uint64_t last_number_ GUARDED_BY(mutex_) = 0;
+  uint64_t refused_before_ GUARDED_BY(mutex_) = 0;
+  uint64_t epoch_ GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace kindred

@@ -11,12 +11,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <mutex>
 #include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/mutex.h"
 #include "message/outbox.h"
 
 namespace kindred {
@@ -54,11 +54,11 @@ class MissedWrites {
   };
 
   const size_t key_bytes_max_;
-  mutable std::mutex mutex_;
-  std::map<Peer, Missed> missed_;     // guarded by mutex_, as all below
-  std::map<Peer, uint64_t> held_ms_;  // UINT64_MAX: it has missed nothing so far
-  size_t key_bytes_ = 0;
-  uint64_t quiet_since_ms_ = UINT64_MAX;  // until the next QuietMs
+  mutable Mutex mutex_;
+  std::map<Peer, Missed> missed_ GUARDED_BY(mutex_);
+  std::map<Peer, uint64_t> held_ms_ GUARDED_BY(mutex_);  // UINT64_MAX: it has missed nothing so far
+  size_t key_bytes_ GUARDED_BY(mutex_) = 0;
+  uint64_t quiet_since_ms_ GUARDED_BY(mutex_) = UINT64_MAX;  // until the next QuietMs
 };
 
 }  // namespace kindred

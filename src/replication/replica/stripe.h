@@ -19,7 +19,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
-#include "base/checked_mutex.h"
+#include "base/mutex.h"
 #include "base/rule.h"
 #include "cache/record_cache.h"
 #include "causal/record.h"

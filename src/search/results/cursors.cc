@@ -99,7 +99,7 @@ void Cursors::Sweep(uint64_t now_ms, absl::FunctionRef<bool(uint64_t)> exists) {
   const std::lock_guard lock(mutex_);
   if (now_ms < sweep_ms_) return;
   sweep_ms_ = now_ms + kCursorSweepMs;
-  std::erase_if(open_, [&](const auto& each) {
+  std::erase_if(open_, [&](const auto& each) REQUIRES(mutex_) {
     const bool ends = each.second.IsIdle(now_ms) || !exists(each.first.first);
     if (ends) bytes_ -= each.second.cursor.rows.size();
     return ends;

@@ -11,7 +11,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <mutex>
 #include <span>
 #include <string>
 #include <string_view>
@@ -19,6 +18,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
+#include "base/mutex.h"
 #include "schema/argument_reader.h"
 
 namespace kindred::search {
@@ -70,10 +70,10 @@ class Cursors {
     uint64_t used_ms = 0;
   };
 
-  std::mutex mutex_;
-  std::map<std::pair<uint64_t, uint64_t>, Entry> open_;  // by index and id
-  size_t bytes_ = 0;
-  uint64_t sweep_ms_ = 0;
+  Mutex mutex_;
+  std::map<std::pair<uint64_t, uint64_t>, Entry> open_ GUARDED_BY(mutex_);  // by index and id
+  size_t bytes_ GUARDED_BY(mutex_) = 0;
+  uint64_t sweep_ms_ GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace kindred::search

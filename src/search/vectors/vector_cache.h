@@ -9,10 +9,10 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <span>
 #include <utility>
 
+#include "base/mutex.h"
 #include "schema/index_definition.h"
 #include "vectors/vector_budget.h"
 
@@ -40,8 +40,8 @@ class VectorCache {
 
  private:
   VectorBudget budget_;
-  mutable std::mutex mutex_;
-  std::map<std::pair<uint64_t, size_t>, std::shared_ptr<VectorSet>> sets_;  // guarded by mutex_
+  mutable Mutex mutex_;
+  std::map<std::pair<uint64_t, size_t>, std::shared_ptr<VectorSet>> sets_ GUARDED_BY(mutex_);
 };
 
 }  // namespace kindred::search

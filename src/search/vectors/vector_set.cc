@@ -18,14 +18,14 @@ constexpr size_t kErasuresMin = 256;
 
 }  // namespace
 
-std::shared_lock<std::shared_mutex> VectorSet::LockToRead() const {
+void VectorSet::FairMutex::lock_shared() {
   const std::lock_guard turn(turnstile_);
-  return std::shared_lock(mutex_);
+  shared_mutex::lock_shared();
 }
 
-std::unique_lock<std::shared_mutex> VectorSet::LockToWrite() {
+void VectorSet::FairMutex::lock() {
   const std::lock_guard turn(turnstile_);
-  return std::unique_lock(mutex_);
+  shared_mutex::lock();
 }
 
 bool VectorSet::NeedsLoading() const {
@@ -105,7 +105,7 @@ void VectorSet::Release(uint32_t number) {
 size_t VectorSet::Put(std::string_view key, std::string_view vectors, const Lifetime& lifetime) {
   const size_t bytes = options_.bytes();
   if (state_ == State::kTooLarge || is_restoring_ || vectors.size() < bytes) return 0;
-  auto lock = LockToWrite();
+  const std::lock_guard lock(mutex_);
   const auto known = slot_of_.find(key);
   const bool is_known = known != slot_of_.end();
   const uint32_t first = is_known ? known->second : Allocate(key);
@@ -118,9 +118,9 @@ size_t VectorSet::Put(std::string_view key, std::string_view vectors, const Life
   size_t inserted = stays ? 0 : 1;
   if (vectors.size() > bytes || slots_[first].next != kNoSlot) {
     slots_[first].version = 0;
-    lock.unlock();
+    mutex_.unlock();
     inserted += PutOthers(first, vectors);
-    lock = LockToWrite();
+    mutex_.lock();
   }
   if (state_ != State::kTooLarge) slots_[first].version = Hash64(vectors);
   return inserted;
@@ -138,14 +138,14 @@ size_t VectorSet::PutOthers(uint32_t first, std::string_view vectors) {
     if (lacking.erase(slot.view()) > 0) {
       link = &slot.next;
     } else {
-      const auto lock = LockToWrite();
+      const std::lock_guard lock(mutex_);
       Release(std::exchange(*link, slot.next));
     }
   }
   const size_t count = lacking.size();
   for (size_t at = 0; !lacking.empty(); at += bytes) {
     if (lacking.erase(vectors.substr(at, bytes)) == 0) continue;
-    const auto lock = LockToWrite();
+    const std::lock_guard lock(mutex_);
     const uint32_t number = Allocate(slots_[first].key);
     if (number == kNoSlot) break;
     Assign(number, vectors.substr(at, bytes));
@@ -155,7 +155,7 @@ size_t VectorSet::PutOthers(uint32_t first, std::string_view vectors) {
 
 void VectorSet::Erase(std::string_view key) {
   if (retry_erasures_ > 0) --retry_erasures_;
-  const auto lock = LockToWrite();
+  const std::lock_guard lock(mutex_);
   const auto known = slot_of_.find(key);
   if (known == slot_of_.end()) return;
   const uint32_t first = known->second;
@@ -191,7 +191,7 @@ double VectorSet::DistanceOfKey(uint32_t first, std::string_view vector) const {
 
 std::optional<double> VectorSet::DistanceOf(std::string_view key, std::string_view vector,
                                             std::optional<uint64_t> version) const {
-  const auto lock = LockToRead();
+  const ReaderLock lock(mutex_);
   const auto known = slot_of_.find(key);
   if (known == slot_of_.end()) return std::nullopt;
   if (version && *version != slots_[known->second].version) return std::nullopt;
@@ -199,7 +199,7 @@ std::optional<double> VectorSet::DistanceOf(std::string_view key, std::string_vi
 }
 
 std::vector<Neighbor> VectorSet::Nearest(std::string_view vector, size_t count) const {
-  const auto lock = LockToRead();
+  const ReaderLock lock(mutex_);
   std::vector<Neighbor> found;
   if (!graph_) return found;
   absl::flat_hash_set<uint32_t> seen;
@@ -218,7 +218,7 @@ std::vector<Neighbor> VectorSet::Nearest(std::string_view vector, size_t count) 
 
 bool VectorSet::Scan(std::string_view vector, double radius, size_t first, size_t count,
                      std::vector<Neighbor>* found) const {
-  const auto lock = LockToRead();
+  const ReaderLock lock(mutex_);
   for (size_t i = first; i < std::min(first + count, slots_.size()); ++i) {
     const Slot& slot = slots_[i];
     if (slot.first != i) continue;

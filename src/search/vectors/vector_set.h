@@ -11,7 +11,7 @@
 //   slot := 0 links                      erased, or changed since the first part was saved
 //         | 1 key:bytes hash:u64 links   vectors/hnsw_graph.h
 //
-// One thread at a time changes it. Any number search it meanwhile.
+// One thread at a time changes it, and reads it without the lock. Any number search it meanwhile.
 #ifndef KINDRED_VECTORS_VECTOR_SET_H_
 #define KINDRED_VECTORS_VECTOR_SET_H_
 
@@ -29,6 +29,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/functional/function_ref.h"
+#include "base/mutex.h"
 #include "schema/index_row.h"
 #include "vectors/hnsw_graph.h"
 #include "vectors/vector_budget.h"
@@ -67,7 +68,7 @@ class VectorSet {
   // Nothing: all is loaded.
   void PauseLoading(std::optional<std::string> next_key);
   // Null: it needs none.
-  std::shared_ptr<VectorSet> Successor() const;
+  std::shared_ptr<VectorSet> Successor() const ABSL_NO_THREAD_SAFETY_ANALYSIS;
 
   // Also for that thread (vector_set_parts.cc).
   bool is_restoring() const { return is_restoring_; }
@@ -78,7 +79,7 @@ class VectorSet {
   // Unless the graph is whole and sound, the set then has a successor, which builds its own.
   void FinishRestoring(bool is_whole);
   // REQUIRES: NeedsSaving()
-  std::string SavePart();
+  std::string SavePart() ABSL_NO_THREAD_SAFETY_ANALYSIS;
 
   // Nothing: the key has no vectors, or not those with the Hash64 `version`.
   std::optional<double> DistanceOf(std::string_view key, std::string_view vector,
@@ -96,6 +97,16 @@ class VectorSet {
   // Fewer changes are not worth saving the graph.
   static constexpr size_t kUnsavedMin = 1024;
 
+  // A shared mutex alone would let searches starve the writer.
+  class FairMutex : public std::shared_mutex {
+   public:
+    void lock();
+    void lock_shared();
+
+   private:
+    std::mutex turnstile_;  // held while waiting
+  };
+
   struct Slot {
     std::string_view view() const { return {vector.data(), vector.size()}; }
 
@@ -110,16 +121,14 @@ class VectorSet {
   };
 
   // False: the budget has no room.
-  bool Charge(size_t bytes);
-  bool AddFreeSlot();
+  bool Charge(size_t bytes) REQUIRES(mutex_);
+  bool AddFreeSlot() REQUIRES(mutex_);
   // Gives the last free slot to the key. kNoSlot: the budget has no room.
-  uint32_t Allocate(std::string_view key);
-  void Assign(uint32_t number, std::string_view vector);
-  void Release(uint32_t number);
-  size_t PutOthers(uint32_t first, std::string_view vectors);
-  double DistanceOfKey(uint32_t first, std::string_view vector) const;
-  std::shared_lock<std::shared_mutex> LockToRead() const;
-  std::unique_lock<std::shared_mutex> LockToWrite();
+  uint32_t Allocate(std::string_view key) REQUIRES(mutex_);
+  void Assign(uint32_t number, std::string_view vector) REQUIRES(mutex_);
+  void Release(uint32_t number) REQUIRES(mutex_);
+  size_t PutOthers(uint32_t first, std::string_view vectors) ABSL_NO_THREAD_SAFETY_ANALYSIS;
+  double DistanceOfKey(uint32_t first, std::string_view vector) const REQUIRES_SHARED(mutex_);
 
   const VectorOptions options_;
   VectorBudget& budget_;
@@ -137,14 +146,11 @@ class VectorSet {
   uint32_t savings_ = 0;  // that have begun
   size_t next_saved_slot_ = 0;
 
-  // Held while waiting for mutex_, which alone would let searches starve the writer.
-  mutable std::mutex turnstile_;
-  mutable std::shared_mutex mutex_;
-  // Guarded by mutex_.
-  std::deque<Slot> slots_;
-  std::vector<size_t> free_slots_;
-  absl::flat_hash_map<std::string_view, size_t> slot_of_;  // views of Slot::key
-  std::optional<HnswGraph> graph_;
+  mutable Annotated<FairMutex> mutex_;
+  std::deque<Slot> slots_ GUARDED_BY(mutex_);
+  std::vector<size_t> free_slots_ GUARDED_BY(mutex_);
+  absl::flat_hash_map<std::string_view, size_t> slot_of_ GUARDED_BY(mutex_);  // views of Slot::key
+  std::optional<HnswGraph> graph_ GUARDED_BY(mutex_);
 };
 
 }  // namespace kindred::search

@@ -76,7 +76,7 @@ std::string VectorSet::SavePart() {
 }
 
 bool VectorSet::RestorePart(std::string_view part, ReadVectors read) {
-  const auto lock = LockToWrite();
+  const std::lock_guard lock(mutex_);
   ++next_part_;
   VectorFinder finder(options_.bytes(), read);
   ByteReader in(part);
@@ -99,7 +99,7 @@ bool VectorSet::RestorePart(std::string_view part, ReadVectors read) {
 }
 
 void VectorSet::FinishRestoring(bool is_whole) {
-  const auto lock = LockToWrite();
+  const std::lock_guard lock(mutex_);
   is_restoring_ = false;
   next_part_ = 0;
   if (state_ == State::kTooLarge) return;

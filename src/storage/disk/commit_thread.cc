@@ -170,8 +170,8 @@ void CommitThread::Stop() {
 }
 
 bool CommitThread::WaitDurable(uint64_t sequence, std::chrono::milliseconds timeout) {
-  std::unique_lock lock(mutex_);
-  return announced_.wait_for(lock, timeout, [&] { return durable() >= sequence; });
+  std::lock_guard lock(mutex_);
+  return announced_.wait_for(mutex_, timeout, [&] { return durable() >= sequence; });
 }
 
 std::string CommitThread::error() const {

@@ -31,11 +31,11 @@
 #include <condition_variable>
 #include <cstdint>
 #include <functional>
-#include <mutex>
 #include <string>
 #include <thread>
 #include <vector>
 
+#include "base/mutex.h"
 #include "disk/commit_queue.h"
 #include "disk/database.h"
 #include "disk/freezes.h"
@@ -120,9 +120,9 @@ class CommitThread {
   std::atomic<bool> healthy_{true};
   std::atomic<bool> is_damaged_{false};
 
-  mutable std::mutex mutex_;
-  std::condition_variable announced_;
-  std::string error_;  // guarded by mutex_
+  mutable Mutex mutex_;
+  std::condition_variable_any announced_;
+  std::string error_ GUARDED_BY(mutex_);
 
   // Of the commit thread.
   AppendFsync fsync_ = settings_.fsync;

@@ -79,6 +79,11 @@ void Database::ReleaseSnapshot(uint64_t name) {
   Read(Column::kRecords, release).PermitUncheckedError();
 }
 
+void Database::ReleaseSnapshots() {
+  std::lock_guard lock(snapshots_mutex_);
+  snapshots_.clear();
+}
+
 bool Database::has_snapshots() const {
   std::lock_guard lock(snapshots_mutex_);
   return !snapshots_.empty();
@@ -176,8 +181,8 @@ absl::Status Database::Reopen() {
   if (!disk.ok() && !failure().IsNoSpace()) return disk;
   BeginClosing();
   reopening_.store(true, std::memory_order_release);
-  std::unique_lock lock(mutex_);
-  snapshots_.clear();
+  std::lock_guard lock(mutex_);
+  ReleaseSnapshots();
   CloseDatabase(&open_);
   absl::Status status = OpenNow();
   reopening_.store(false, std::memory_order_release);
@@ -192,8 +197,8 @@ void Database::BeginClosing() {
 }
 
 void Database::Close() {
-  std::unique_lock lock(mutex_);
-  snapshots_.clear();
+  std::lock_guard lock(mutex_);
+  ReleaseSnapshots();
   CloseDatabase(&open_);
 }
 

@@ -21,12 +21,11 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
-#include <shared_mutex>
 #include <string>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "base/mutex.h"
 #include "disk/data_directory.h"
 #include "rocks/level_shape.h"
 #include "rocks/rocks_options.h"
@@ -45,7 +44,7 @@ class Database {
   template <typename Function>
   rocksdb::Status Read(Column column, const Function& read) const {
     if (reopening_.load(std::memory_order_acquire)) return rocksdb::Status::Busy();
-    std::shared_lock lock(mutex_);
+    ReaderLock lock(mutex_);
     if (open_.db == nullptr) return rocksdb::Status::Busy();
     rocksdb::ColumnFamilyHandle* const handle = HandleOf(column);
     if (handle == nullptr) return rocksdb::Status::NotFound();
@@ -103,23 +102,24 @@ class Database {
       : dir_(dir), settings_(settings) {}
 
   absl::Status OpenNow();
+  void ReleaseSnapshots() REQUIRES(mutex_);
   void FitLevels();
   void FitCompression();
 
   const std::string dir_;
   const RocksSettings settings_;
-  std::mutex on_failure_mutex_;
-  std::function<void()> on_failure_;    // guarded by on_failure_mutex_
+  Mutex on_failure_mutex_;
+  std::function<void()> on_failure_ GUARDED_BY(on_failure_mutex_);
   std::atomic<bool> reopening_{false};  // keeps readers from holding a Reopen up for ever
   std::atomic<bool> is_closing_{false};
   // A flush touches the log, so none may begin between a failed write and the note of its error.
-  std::mutex log_mutex_;
-  mutable std::shared_mutex mutex_;
+  Mutex log_mutex_;
+  mutable SharedMutex mutex_;
   OpenDatabase open_;  // written under mutex_, by the writing thread
   std::atomic<rocksdb::ColumnFamilyHandle*> bodies_{nullptr};  // it may come while others read
-  // Guarded by mutex_, and by snapshots_mutex_ where that is shared.
-  mutable std::mutex snapshots_mutex_;
-  std::map<uint64_t, std::shared_ptr<rocksdb::ManagedSnapshot>> snapshots_;
+  mutable Mutex snapshots_mutex_;
+  std::map<uint64_t, std::shared_ptr<rocksdb::ManagedSnapshot>> snapshots_
+      GUARDED_BY(snapshots_mutex_);
   // Owned by the writing thread.
   LevelShape shape_;             // of the records
   bool is_dense_ = true;         // their last level's compression

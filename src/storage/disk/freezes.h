@@ -10,6 +10,8 @@
 #include <map>
 #include <mutex>
 
+#include "base/mutex.h"
+
 namespace kindred {
 
 class Freezes {
@@ -27,19 +29,20 @@ class Freezes {
   }
 
   void WaitUntilNone() {
-    std::unique_lock lock(mutex_);
+    std::lock_guard lock(mutex_);
     while (!deadlines_.empty()) {
       const auto [snapshot, deadline] = *deadlines_.begin();
-      if (ended_.wait_until(lock, deadline) == std::cv_status::timeout) deadlines_.erase(snapshot);
+      if (ended_.wait_until(mutex_, deadline) == std::cv_status::timeout)
+        deadlines_.erase(snapshot);
     }
   }
 
  private:
   using Clock = std::chrono::steady_clock;
 
-  std::mutex mutex_;
-  std::condition_variable ended_;
-  std::map<uint64_t, Clock::time_point> deadlines_;  // guarded by mutex_
+  Mutex mutex_;
+  std::condition_variable_any ended_;
+  std::map<uint64_t, Clock::time_point> deadlines_ GUARDED_BY(mutex_);
 };
 
 }  // namespace kindred

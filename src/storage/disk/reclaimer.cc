@@ -84,8 +84,8 @@ void Reclaimer::Stop() {
 }
 
 bool Reclaimer::Sleep(Clock::duration time) {
-  std::unique_lock lock(mutex_);
-  return !stopped_.wait_for(lock, time, [this] { return stops_; });
+  std::lock_guard lock(mutex_);
+  return !stopped_.wait_for(mutex_, time, [this]() REQUIRES(mutex_) { return stops_; });
 }
 
 void Reclaimer::Report(const DeadBytes& dead) {

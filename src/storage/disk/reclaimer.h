@@ -21,10 +21,10 @@
 #include <condition_variable>
 #include <cstdint>
 #include <functional>
-#include <mutex>
 #include <optional>
 #include <thread>
 
+#include "base/mutex.h"
 #include "disk/database.h"
 #include "disk/reclaim_pass.h"
 #include "rocks/garbage_policy.h"
@@ -107,9 +107,9 @@ class Reclaimer final : private ReclaimPass::Owner {
   std::atomic<double> pressure_{0};
   std::atomic<bool> is_suspected_{true};  // as the last process may have suspected it
 
-  std::mutex mutex_;
-  std::condition_variable stopped_;
-  bool stops_ = false;  // guarded by mutex_
+  Mutex mutex_;
+  std::condition_variable_any stopped_;
+  bool stops_ GUARDED_BY(mutex_) = false;
 
   // Of its thread.
   GarbagePolicy policy_;

@@ -26,12 +26,12 @@
 #include <chrono>
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "base/mutex.h"
 #include "disk/commit_thread.h"
 #include "disk/database.h"
 #include "disk/memory_odds.h"
@@ -153,9 +153,9 @@ class RocksStore : public Store {
 
   // When a read failed last, by the steady clock; 0: none has.
   std::atomic<int64_t> unreadable_ms_{0};
-  mutable std::mutex mutex_;
-  rocksdb::Status read_error_;  // guarded by mutex_, as is:
-  int64_t told_ms_ = 0;         // when the log was told last
+  mutable Mutex mutex_;
+  rocksdb::Status read_error_ GUARDED_BY(mutex_);
+  int64_t told_ms_ GUARDED_BY(mutex_) = 0;  // when the log was told last
 };
 
 }  // namespace kindred

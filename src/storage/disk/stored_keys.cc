@@ -62,7 +62,7 @@ void StoredKeys::Stop() {
 uint64_t StoredKeys::HashOf(std::string_view key) { return Hash64(key); }
 
 bool StoredKeys::MayHave(std::string_view key) const {
-  std::shared_lock lock(mutex_);
+  ReaderLock lock(mutex_);
   return filter_ == nullptr || filter_->MayHave(HashOf(key));
 }
 
@@ -73,7 +73,7 @@ void StoredKeys::NoteMisses(size_t misses) {
 }
 
 void StoredKeys::OnWritten(std::span<const uint64_t> hashes) {
-  std::shared_lock lock(mutex_);
+  ReaderLock lock(mutex_);
   for (BloomFilter* filter : {filter_.get(), next_.get()}) {
     if (filter == nullptr) continue;
     for (uint64_t hash : hashes) filter->Fetch(hash);
@@ -89,8 +89,8 @@ void StoredKeys::Forget() {
 void StoredKeys::Run() {
   while (true) {
     {
-      std::unique_lock lock(mutex_);
-      wanted_.wait(lock, [this] { return stops_ || misses_left_ <= 0; });
+      std::lock_guard lock(mutex_);
+      wanted_.wait(mutex_, [this] { return stops_ || misses_left_ <= 0; });
       if (stops_) return;
       misses_left_ = kMissesApart;
       if (filter_ != nullptr && !filter_->is_full()) continue;

@@ -15,11 +15,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <shared_mutex>
 #include <span>
 #include <string_view>
 #include <thread>
 
+#include "base/mutex.h"
 #include "disk/bloom_filter.h"
 #include "disk/database.h"
 #include "store/store.h"
@@ -56,10 +56,10 @@ class StoredKeys {
   std::atomic<bool> stops_{false};
   uint64_t misses_seen_ = 0;  // the thread's: since the last scan
 
-  mutable std::shared_mutex mutex_;
+  mutable SharedMutex mutex_;
   std::condition_variable_any wanted_;
-  std::shared_ptr<BloomFilter> filter_;  // guarded by mutex_, as is:
-  std::shared_ptr<BloomFilter> next_;    // that is being made
+  std::shared_ptr<BloomFilter> filter_ GUARDED_BY(mutex_);
+  std::shared_ptr<BloomFilter> next_ GUARDED_BY(mutex_);  // that is being made
   std::thread thread_;
 };
 

@@ -12,7 +12,8 @@
 
 #include <atomic>
 #include <cstdint>
-#include <mutex>
+
+#include "base/mutex.h"
 
 namespace kindred {
 
@@ -27,8 +28,9 @@ class CompressionChoice : public rocksdb::EventListener {
 
  private:
   std::atomic<bool> prefers_dense_{true};
-  std::mutex mutex_;
-  uint64_t fast_bytes_ = 0, dense_bytes_ = 0;  // guarded by mutex_
+  Mutex mutex_;
+  uint64_t fast_bytes_ GUARDED_BY(mutex_) = 0;
+  uint64_t dense_bytes_ GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace kindred

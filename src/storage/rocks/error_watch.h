@@ -9,8 +9,9 @@
 #include <rocksdb/listener.h>
 
 #include <functional>
-#include <mutex>
 #include <utility>
+
+#include "base/mutex.h"
 
 namespace kindred {
 
@@ -32,8 +33,8 @@ class ErrorWatch : public rocksdb::EventListener {
 
  private:
   const std::function<void()> on_first_;
-  mutable std::mutex mutex_;
-  rocksdb::Status first_;  // guarded by mutex_
+  mutable Mutex mutex_;
+  rocksdb::Status first_ GUARDED_BY(mutex_);
 };
 
 }  // namespace kindred

@@ -17,6 +17,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/mutex.h"
 
 namespace kindred {
 
@@ -91,8 +92,8 @@ class OpenBlobFiles {
   }
 
  private:
-  std::mutex mutex_;
-  std::multimap<std::filesystem::path, std::atomic<int>*> descriptors_;  // guarded by mutex_
+  Mutex mutex_;
+  std::multimap<std::filesystem::path, std::atomic<int>*> descriptors_ GUARDED_BY(mutex_);
 };
 
 // RocksDB's own class hides its descriptor, and a second one would halve the files that can be

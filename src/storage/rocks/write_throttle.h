@@ -17,7 +17,8 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
-#include <mutex>
+
+#include "base/mutex.h"
 
 namespace kindred {
 
@@ -56,11 +57,11 @@ class WriteThrottle {
   Duration Charge(uint64_t bytes, Duration wait_max, TimePoint now, TimePoint* paid_at);
 
   std::atomic<uint64_t> bytes_per_s_{0};
-  mutable std::mutex mutex_;
-  // Guarded by mutex_.
-  TimePoint clients_paid_at_{}, commits_paid_at_{};
-  TimePoint throttled_until_{};
-  Duration throttled_{};
+  mutable Mutex mutex_;
+  TimePoint clients_paid_at_ GUARDED_BY(mutex_){};
+  TimePoint commits_paid_at_ GUARDED_BY(mutex_){};
+  TimePoint throttled_until_ GUARDED_BY(mutex_){};
+  Duration throttled_ GUARDED_BY(mutex_){};
 };
 
 }  // namespace kindred

@@ -1,10 +1,10 @@
 // Not among the tests of base/, which run as the server does: without tracking its locks.
-#include "base/checked_mutex.h"
-
 #include <gtest/gtest.h>
 
 #include <mutex>
 #include <thread>
+
+#include "base/mutex.h"
 
 namespace kindred {
 namespace {
