@@ -31,22 +31,6 @@ TEST(Swap, WhatWasAgreedOnIsInstalledThoughNobodyRunsItAnyMore) {
   for (size_t node = 0; node < world.size(); ++node) EXPECT_EQ(TopologyAt(world, node), next);
 }
 
-// A node of 0.3.0 may write the key before it votes, and then proposes what stands there.
-TEST(Swap, TheKeyOfTheLastReleaseKeepsTheFirstSuccessor) {
-  WorldOptions calm;
-  calm.calm = true;
-  World world(1, calm);
-  const std::string first = PlanSwap(TopologyAt(world, 0), 0, 1).Encode();
-  for (const std::string& next : {first, PlanSwap(TopologyAt(world, 0), 0, 2).Encode()}) {
-    std::string stands;
-    world.Command(
-        0, {"_succeed", "topology", next}, {}, 300,
-        [&](const std::string& reply) { stands = reply; }, kOwnDatabase);
-    HealAndWait(world);
-    EXPECT_TRUE(stands.ends_with(first + "\r\n"));
-  }
-}
-
 TEST(Swap, AllNodesHaveItWhenItIsAnsweredAndAgreeInTheEndWhateverFails) {
   const uint64_t seeds = QuickOrFull(40, 200);
   uint64_t answered = 0;

@@ -4,7 +4,6 @@
 #include <numeric>
 #include <utility>
 
-#include "routing/legacy_failures.h"
 #include "topology/planner.h"
 #include "topology/vacancy.h"
 
@@ -19,7 +18,7 @@ Members::Members(const Deps& deps, DisplacedKeys& displaced_keys, std::string_vi
 SyncState Members::SyncStateToTell(const Turn& turn) const {
   if (turn.loop != 0) return {};
   const auto view = deps_.cluster.view();
-  SyncState own = view->peer_version() >= kSyncStateVersion ? view->sync_state(kSelf) : SyncState();
+  SyncState own = view->sync_state(kSelf);
   if (view->peer_version() < kTornVersion) own.torn = 0;
   return own;
 }
@@ -249,9 +248,6 @@ void Members::OnMessage(Peer, LinkId, ChangeFailed message, const Turn& turn) {
 }
 
 void Members::OnMessage(Peer from, LinkId link, JoinTell message, const Turn& turn) {
-  if (!message.error.empty())
-    return OnMessage(from, link, ChangeFailed{message.id, ChangeFailureOfLegacyText(message.error)},
-                     turn);
   if (const auto passed = passed_on_.extract(message.id)) {
     const Joiner& joiner = passed.mapped();
     if (joiner.is_own) return EndOwnChange({});

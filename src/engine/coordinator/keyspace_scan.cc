@@ -489,9 +489,7 @@ void Keyspace::ReadKey(const Job& job, const std::string& key, const Turn& turn)
     }
     if (--scan.reads == 0) Confirm(scan, then);
   };
-  const bool has_outlines = turn.view->peer_version() >= kOutlinesVersion;
-  kindred::Job read{.commands = CommandOnRecord(turn.topology(), RecordRow(), key,
-                                                has_outlines ? kOutlineWord : ""),
+  kindred::Job read{.commands = CommandOnRecord(turn.topology(), RecordRow(), key, kOutlineWord),
                     .deadline_ms = turn.now_ms + job.step_ms,
                     .connection = job.connection};
   read.consistency.strict = true;

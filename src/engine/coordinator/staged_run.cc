@@ -279,8 +279,7 @@ bool StagedRun::TriesAgain(const JobResult& result, uint32_t tries, const Turn& 
 std::shared_ptr<const Commands> StagedRun::ChangeOfAnchor(const Change& change,
                                                           const Turn& turn) const {
   const std::string bytes = BytesOf(change);
-  const bool needs_room = change.what == Change::What::kPut && command_->AddsData() &&
-                          turn.view->peer_version() >= kOutlinesVersion;
+  const bool needs_room = change.what == Change::What::kPut && command_->AddsData();
   const CommandRow& row = needs_room ? AddRow() : ChangeRow();
   const std::string_view args[] = {row.name, anchor_, bytes};
   return LocateCommand(turn.topology(), {&row, args, page_db_});

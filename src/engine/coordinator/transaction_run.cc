@@ -155,7 +155,7 @@ void TransactionRun::Ask(Part::Step step, std::vector<size_t> keys, Next next, c
   if (step == Part::Step::kPrepare) {
     plan.when_durable = decision_.is_open();
     plan.describe = [this](size_t key, Share::Key* share) { Describe(key, share); };
-  } else if (turn.view->peer_version() >= kOutlinesVersion) {
+  } else {
     const bool borrows = failed_borrowings_ < kFailedBorrowingsMax &&
                          reads_.size() <= kOwnKeysMax && !jobs_.front().needs->is_slow;
     borrowed = std::make_shared<BorrowedStrings>(deps_.stripes, deps_.settings);

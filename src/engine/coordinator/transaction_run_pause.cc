@@ -30,8 +30,8 @@ bool TransactionRun::MayPause(const Turn& turn) const {
            (CannotWrite(job) || (job.needs->queries != nullptr && failed_validations_ > 0));
   };
   return pauses_ < kPausedAttemptsMax && reads_.size() <= kPausingKeysMax &&
-         turn.view->peer_version() >= kPausesVersion && deps_.own_copy.UsesLeases(turn) &&
-         std::ranges::all_of(jobs_, fits) && !Sabotaged(deps_.settings.rules.pause_writes);
+         deps_.own_copy.UsesLeases(turn) && std::ranges::all_of(jobs_, fits) &&
+         !Sabotaged(deps_.settings.rules.pause_writes);
 }
 
 void TransactionRun::Pause(const Turn& turn) {

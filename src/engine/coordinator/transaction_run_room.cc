@@ -22,8 +22,7 @@ bool TakesDiskRoom(const Job& job) { return !job.needs->fits_full_disk; }
 
 void TransactionRun::NoteRoom(const Turn& turn) {
   const ClusterView& view = *turn.view;
-  const bool checks_room =
-      view.peer_version() >= kOutlinesVersion && !Sabotaged(deps_.settings.rules.shares_need_room);
+  const bool checks_room = !Sabotaged(deps_.settings.rules.shares_need_room);
   attempt_.needs_room = reads_.KeysOf(
       jobs_, [=](const Job& job) { return checks_room && NeedsRoom(job); }, turn.topology());
   const bool tells = view.peer_version() >= kFreeingVersion && HasDiskTrouble(view, view.members());

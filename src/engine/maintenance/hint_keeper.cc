@@ -34,8 +34,8 @@ void HintKeeper::OnHint(LinkId link, const Hint& hint, const Turn& turn) {
   const bool is_dead = newest.dot.time <= deps_.flushes.flushed(DbOf(hint.key));
   std::optional<uint64_t> after;
   const uint32_t vnode = turn.view->VnodeOfRecordKey(hint.key);
-  // A node of 0.3.0 may use any node as a fallback (message/message_version.h). That node accepts
-  // only until it has announced for which vnodes it may have hints.
+  // A sender with another topology may take any node for a fallback. That node accepts only until
+  // it has announced for which vnodes it may have hints.
   const bool is_eligible = FallbackNodes::AreAllEligible(*turn.view) ||
                            FallbackNodes::Eligible(*turn.view, vnode).Has(kSelf) ||
                            Sabotaged(deps_.settings.rules.fixed_stand_ins);

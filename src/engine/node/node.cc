@@ -9,7 +9,6 @@
 #include "replica/valid_messages.h"
 #include "request/token_check.h"
 #include "resp/reply_parser.h"
-#include "routing/legacy_failures.h"
 #include "scatter/search_service.h"
 #include "state/stored_interests.h"
 #include "store/keys.h"
@@ -340,10 +339,7 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
             [&](MarkNews& m) { shared_.guard().OnNews(from, m, turn); },
             [&](RemovalVote& m) { remover_.OnVote(from, m, turn); },
             [&](CatchingUp&) { healer_.OnCatchingUp(turn); },
-            [&](Forwarded& m) {
-              const Failure failure = FailureOfLegacyAnswer(m);
-              frame_router_.OnForwarded(std::move(m), failure, turn);
-            },
+            [&](Forwarded& m) { frame_router_.OnForwarded(std::move(m), {}, turn); },
             [&](ForwardFailed& m) {
               frame_router_.OnForwarded(std::move(m.answer), m.failure, turn);
             },

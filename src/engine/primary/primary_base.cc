@@ -67,8 +67,7 @@ Ask Primary::QuestionOf(const OperationBatch& batch) const {
 void Primary::AskSilent(const OperationBatch& batch, const Turn& turn) {
   Ask ask = QuestionOf(batch);
   const bool recurs = batch.state == State::kCheck || batch.operations.front()->is_local;
-  if (recurs && turn.view->peer_version() >= Ask::kWithholdingVersion)
-    ask.string_bytes_max = deps_.settings.fetched_string_bytes_max;
+  if (recurs) ask.string_bytes_max = deps_.settings.fetched_string_bytes_max;
   for (Peer peer : turn.view->ReachableOf(batch.replicas)) {
     if (peer != kSelf && batch.replicas.Votes(peer) && !batch.base.HasTold(peer))
       turn.out->sends.push_back({peer, deps_.stripes.LaneOf(index_), ask});

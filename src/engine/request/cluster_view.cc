@@ -136,8 +136,8 @@ const SyncState& ClusterView::sync_state(Peer peer) const {
 
 // All nodes have to choose alike, and some do not hear the heartbeats of the end of a broken link.
 bool ClusterView::YieldsTo(Peer peer, Peer other) const {
-  return sync_state(peer).yields && peer_version_ >= kSyncStateVersion &&
-         sync_state(other).IsAheadOf(sync_state(peer)) && !IsEndOfCut(peer) && !IsEndOfCut(other);
+  return sync_state(peer).yields && sync_state(other).IsAheadOf(sync_state(peer)) &&
+         !IsEndOfCut(peer) && !IsEndOfCut(other);
 }
 
 Peer ClusterView::FirstChoiceOf(const PeerList& candidates) const {

@@ -20,7 +20,6 @@
 #include "script/eval_commands.h"
 #include "script/script_call.h"
 #include "script/script_row.h"
-#include "topology/topology.h"
 
 namespace kindred {
 namespace {
@@ -93,21 +92,6 @@ Change Decide(const ValueView* value, Args args, const Call& call, ReplyWriter& 
   return Change::Put({Kind::kString, ExpiryOfDecision(until_ms, done), std::string(stands)});
 }
 
-Change Succeed(const ValueView* value, Args args, const Call&, ReplyWriter& reply) {
-  const auto next = Topology::Decode(args[2]);
-  const std::string_view stored = value != nullptr ? value->payload.str() : std::string_view();
-  const auto stands = Topology::Decode(stored);
-  if (!next.ok()) {
-    reply.Error(kSyntax);
-    return Change::None();
-  }
-  // What was agreed on before the cluster held keys may have been forgotten since.
-  const bool stays = stands.ok() && stands->epoch() >= next->epoch();
-  reply.Bulk(stays ? stored : args[2]);
-  if (stays || next->epoch() == 0) return Change::None();
-  return Change::Put({Kind::kString, kNever, std::string(args[2])});
-}
-
 void Prune(CommandKeys& keys, Args, ReplyWriter& reply) {
   keys[0].Find(keys[0].value()->kind)->Prune();
   reply.Integer(2);
@@ -170,13 +154,6 @@ constexpr CommandRow kRows[] = {
      .key_use = kKeyRemove | kKeyDelete,  // also where the disk is full
      .kind = RowKind::kWrite,
      .write = Decide},
-    {.name = "_succeed",
-     .arity = 3,
-     .flags = kFlagWrite,
-     .keys = kFirstKey,
-     .key_use = kKeyRemove | kKeyDelete,  // likewise
-     .kind = RowKind::kWrite,
-     .write = Succeed},
     {.name = "_roster",
      .arity = 4,
      .flags = kFlagWrite,
@@ -228,12 +205,12 @@ const CommandRow& RecordRow() { return kRows[0]; }
 const CommandRow& ChangeRow() { return kRows[1]; }
 const CommandRow& EvictRow() { return kRows[2]; }
 const CommandRow& DecideRow() { return kRows[3]; }
-const CommandRow& RosterRow() { return kRows[5]; }
-const CommandRow& ExpireRow() { return kRows[6]; }
-const CommandRow& QueueRow() { return kRows[7]; }
-const CommandRow& ReapRow() { return kRows[8]; }
-const CommandRow& AddRow() { return kRows[9]; }
-const CommandRow& FreeRow() { return kRows[10]; }
+const CommandRow& RosterRow() { return kRows[4]; }
+const CommandRow& ExpireRow() { return kRows[5]; }
+const CommandRow& QueueRow() { return kRows[6]; }
+const CommandRow& ReapRow() { return kRows[7]; }
+const CommandRow& AddRow() { return kRows[8]; }
+const CommandRow& FreeRow() { return kRows[9]; }
 
 bool MayBeOutline(const Record& record) {
   return std::ranges::any_of(record.versions, [](const Version& version) {

@@ -12,9 +12,6 @@
 //                        (maintenance/sweeper.h)
 //   _decide key what     writes "done", while it can be, or "dropped" if nothing stands there;
 //                        tells what stands (state/decisions.h)
-//   _succeed key topology  writes it unless a later one stands there, or another one of its epoch;
-//                        tells what stands. Only nodes of 0.3.0 send it, before they vote on a
-//                        topology (message/message_version.h)
 //   _roster key proposal next  a compare-and-set of the roster (request/roster_key.h)
 //   _trim key            removes expired fields of a hash, and stores what its siblings merge to
 //   _reap key page       :1 if no version of the key names that page's tree, or ever will;
@@ -37,8 +34,6 @@
 
 namespace kindred {
 
-// The version of the peer protocol that has `_add` and outlines.
-inline constexpr uint8_t kOutlinesVersion = 31;
 inline constexpr std::string_view kOutlineWord = "outline";
 inline constexpr std::string_view kSmallWord = "small";
 

@@ -28,7 +28,6 @@
 namespace kindred {
 
 inline constexpr std::string_view kPartCommand = "_part";
-inline constexpr uint8_t kPausesVersion = 31;  // of the peer protocol
 
 struct Share {
   // A vnode with more of the keys has several shares.

@@ -392,7 +392,7 @@ void KeyReader::AskPrimary(Reading& reading, const Turn& turn, bool delegates, P
   };
   std::shared_ptr<const Commands> commands = reading.job.commands;
   // Mending has no use for the reply.
-  if (reading.has_long_string && turn.view->peer_version() >= kOutlinesVersion)
+  if (reading.has_long_string)
     commands = CommandOnRecord(turn.topology(), RecordRow(), reading.key(), kOutlineWord);
   deps_.router.Send(
       reading.job.Part(std::move(commands), on_confirmed),

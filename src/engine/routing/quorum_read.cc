@@ -46,8 +46,7 @@ void QuorumRead::AskMore(uint32_t count, uint64_t question, uint32_t lane, const
   ask.id = question;
   ask.of_epoch = replicas_.epoch();
   ask.takes_leased = takes_leased_;
-  if (spares_long_strings_ && turn.view->peer_version() >= Ask::kWithholdingVersion)
-    ask.string_bytes_max = deps_.settings.fetched_string_bytes_max;
+  if (spares_long_strings_) ask.string_bytes_max = deps_.settings.fetched_string_bytes_max;
   ask.items.push_back({std::string(key_), {}});
   if (tally_.Has(kSelf)) {
     ask.items.front().digest = tally_.first_digest();

@@ -308,9 +308,7 @@ void ClusterSnapshot::ReadPage(uint32_t entries_max, uint32_t until_slot, bool o
     then(self->FinishPage(asked, answers, until, later), later);
   };
   const uint8_t column =
-      omits_bodies && turn.view->peer_version() >= SnapshotRead::kVersionOfHeaders
-          ? SnapshotRead::kHeaders
-          : static_cast<uint8_t>(Column::kRecords);
+      omits_bodies ? SnapshotRead::kHeaders : static_cast<uint8_t>(Column::kRecords);
   rounds_.Ask({asked.begin(), asked.end()},
               SnapshotRead{0, name_, column, position_, until, entries_max}, std::move(on_pages),
               turn);

@@ -60,7 +60,7 @@ enum class Outcome : uint8_t {
   kNotHere = 3,
   kWants = 4,  // not run: a script lacks inputs (`reply`: MissingInputs::Encode)
 };
-// The answer to a Forward. 0.3.0 may tell failures this way, by text (routing/legacy_failures.h).
+// The answer to a Forward.
 struct Forwarded {
   uint64_t id = 0;
   Outcome outcome = Outcome::kDone;

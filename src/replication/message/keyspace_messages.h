@@ -91,11 +91,10 @@ struct LockTell {
 // How these keys are used through the asked node (loop/use_tracker.h).
 struct UseAsk {
   // One number for each key: 0 if it is unknown, else its LFU counter plus 1, or 2^24 less the
-  // tenths of a second since its last use.
+  // tenths of a second since its last use. Release 0.4.0 asks for it until it knows all versions.
   static constexpr uint32_t kWorth = 0;
   // Two: KeyUsage::counter and KeyUsage::idle_tenths_min.
   static constexpr uint32_t kPairs = 1;
-  static constexpr uint8_t kVersionOfPairs = 31;
 
   uint64_t id = 0;
   bool by_frequency = false;

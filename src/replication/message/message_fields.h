@@ -571,7 +571,7 @@ void Fields(auto& io, Is<JoinAsk> auto& ask) {
 
 void Fields(auto& io, Is<JoinTell> auto& tell) {
   io.Id(tell.id);
-  io.Text("error", tell.error);
+  io.Text("error", tell.unused);
   io.Blob("topology", tell.topology);
   io.Blob("roster", tell.roster);
 }

@@ -84,8 +84,6 @@ struct Guarded {
 
 // Reads records from a replica, atomically.
 struct Ask {
-  static constexpr uint8_t kWithholdingVersion = 31;  // of the peer protocol
-
   struct Item {
     std::string key;
     std::optional<uint64_t> digest = {};  // the record is sent only if it differs

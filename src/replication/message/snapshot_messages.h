@@ -21,9 +21,8 @@ struct SnapshotFreeze {
 
 // A page of a column as it is stored: of the range, or of the keys if there are any.
 struct SnapshotRead {
-  // As a column, from version 31 on: the records, of which large ones come as their headers.
+  // As a column: the records, of which large ones come as their headers.
   static constexpr uint8_t kHeaders = 0x7f;
-  static constexpr uint8_t kVersionOfHeaders = 31;
 
   uint64_t id = 0;
   uint64_t snapshot = 0;

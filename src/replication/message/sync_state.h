@@ -7,9 +7,7 @@
 
 namespace kindred {
 
-// It is told and heeded once all members speak this version of the peer protocol.
-inline constexpr uint8_t kSyncStateVersion = 31;
-// Likewise for `torn`, here and in a LinkHistory.
+// The version of the peer protocol that has `torn`, here and in a LinkHistory.
 inline constexpr uint8_t kTornVersion = 32;
 
 struct SyncState {

@@ -30,7 +30,7 @@ struct JoinAsk {
 // The answer to it, and to a ChangeAsk.
 struct JoinTell {
   uint64_t id = 0;
-  std::string error;  // only from 0.3.0 (routing/legacy_failures.h)
+  std::string unused;  // only keeps its byte in the message
   std::string topology;
   std::string roster;  // the cluster's, which takes the place of the node's own
 };

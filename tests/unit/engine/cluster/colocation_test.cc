@@ -157,7 +157,7 @@ TEST_F(ColocationTest, AnyOtherMemberPassesItOn) {
   const auto asks = SentIn<ChangeAsk>(sent_);
   ASSERT_EQ(asks.size(), 1u);
   EXPECT_EQ(asks[0].second.words, (std::vector<std::string>{"colocate", "bull:*:"}));
-  Answer(asks[0].first, JoinTell{asks[0].second.id, "there is a key", "", ""});
+  Answer(asks[0].first, ChangeFailed{asks[0].second.id, {"there is a key"}});
   EXPECT_EQ(Told(), kRefused + std::string("there is a key\r\n"));
 }
 

@@ -56,7 +56,6 @@ class PlausibleDrawer {
          {"_record", key},
          {"_change", key, change},
          {"_decide", key, "done"},
-         {"_succeed", key, DrawTopology()},
          {"_script", "sha", "return 1", std::string(26, '\0'), "1", key, ""}});
     if (IsOdd()) words[1 % words.size()] = "nonsense";
     if (IsOdd()) words.back() = "nonsense";

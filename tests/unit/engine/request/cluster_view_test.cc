@@ -42,9 +42,9 @@ class View {
     states_[PeerOf(node)].sync_state = {.is_catching_up = true, .yields = true};
   }
 
-  ClusterView Make(uint8_t peer_version = kMessageVersion) const {
+  ClusterView Make() const {
     const auto peer_of = [this](const NodeInfo& node) { return PeerOf(node.id[0] - 'a'); };
-    return ClusterView(topology_, peer_of, states_, 0, false, peer_version);
+    return ClusterView(topology_, peer_of, states_);
   }
   const Topology& topology() const { return *topology_; }
 
@@ -59,7 +59,6 @@ TEST(ClusterView, AReplicaThatIsCatchingUpIsTheLastChoiceAmongWritableOnes) {
   const auto nodes = cluster.topology().ReplicasOf(0);
   cluster.Return(nodes[0]);
   EXPECT_EQ(cluster.Make().PrimaryOf(0), cluster.PeerOf(nodes[1]));
-  EXPECT_EQ(cluster.Make(kSyncStateVersion - 1).PrimaryOf(0), cluster.PeerOf(nodes[0]));
   cluster.Return(nodes[1]);
   EXPECT_EQ(cluster.Make().PrimaryOf(0), cluster.PeerOf(nodes[2]));
   cluster.FillDisk(nodes[2]);
