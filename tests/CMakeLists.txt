@@ -62,7 +62,7 @@ endfunction()
 kindred_fixture(fake_keyspace families strings bitmaps keys families script collection hashes sets
   lists sorted_sets geo streams hyperloglog json bloom sort merging rdb)
 kindred_fixture(node_fixture node
-  request state roster loop proposer primary routing coordinator maintenance cluster node pipeline)
+  request state roster loop proposer primary routing hold coordinator maintenance cluster node pipeline)
 kindred_fixture(session_world server config clients session server)
 kindred_fixture(store_fixture disk wal rocks)
 kindred_fixture(message_describe message message)

@@ -251,6 +251,7 @@ void TestNode::Flush(Loop& loop, uint64_t now_ms) {
     loop.gated.emplace(sync.after, Gated{Gated::What::kSync, sync.round, {}, {}});
   }
   for (Outbox::Answer& answer : out.answers) {
+    if (answer.link == kOwnLink) continue;  // Its round has ended.
     loop.gated.emplace(answer.after,
                        Gated{Gated::What::kAnswer, answer.link, {}, std::move(answer.message)});
   }

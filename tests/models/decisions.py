@@ -18,12 +18,12 @@ reads all keys finds it in all of them or in none. Messages are lost and delayed
   T9  A part of unknown outcome is not sent again. Nothing would stop a *blind* share, which has read nothing, from being applied twice.
   T10 The collection of "done" passes over a node that is down only if that is no replica of any share.
 
-A second model, Flush, has one flush among such transactions (docs/internals/flushes.md). Its watermark ends all versions up to a time.
+A second model, Flush, has one flush among such transactions (docs/internals/holds.md). Its watermark ends all versions up to a time.
 
   F1  Nodes *hold*: they name no version between telling their clocks and installing the watermark, which is above all these clocks.
   F2  Meanwhile they take no share from an *absent* node, which the flush has not reached.
   F3  A primary refuses a share whose decision was named at or below its watermark.
-  F4  The flush is repeated if a node has named or taken a version above the watermark before it has installed that. Only a lapsed hold allows this.
+  F4  The flush is repeated if a node has named or taken a version above the watermark before it has installed that. Only a lapsed hold without a decision (barriers.py) allows this.
 
 A third model, Part, has the shares of one part at three replicas. Each stores them as one *record*, and the primary counts them in one *tally*.
 Each key has its own lock, and a crash keeps any prefix of the log that has all synced batches.

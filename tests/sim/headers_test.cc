@@ -11,8 +11,11 @@
 namespace kindred {
 namespace {
 
+// Of clients' keys.
 size_t BodiesOf(TestNode& node) {
-  return node.store().Scan({Column::kBodies, {}, {}, SIZE_MAX, SIZE_MAX}).size();
+  return static_cast<size_t>(
+      std::ranges::count_if(node.store().Scan({Column::kBodies, {}, {}, SIZE_MAX, SIZE_MAX}),
+                            [](const auto& body) { return DbOf(body.key) < kDatabases; }));
 }
 
 TEST(Headers, CrashesAndWritesDuringTheMigrationLoseNothing) {

@@ -87,7 +87,7 @@ bool DoesAMinorityChoose(const Rules& rules) {
   const size_t other = (runner + 1) % 5;
   op.SetCut({runner}, op.AllBut({runner}), true);
   op.Wait(1);
-  op.BeginChange(runner, {"swapdb", "0", "1"});
+  op.BeginChange(runner, {"colocate", "queue:"});
   op.Wait(6);
   EXPECT_EQ(op.Change(other, {"leave", op.IdOf(runner)}), "");
   op.Wait(0.1);

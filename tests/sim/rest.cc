@@ -23,6 +23,7 @@ std::string LeftoverOf(TestNode& node) {
     if (!stripe.undecided().empty()) return "a prepared share or an undecided group";
     if (!shared.primaries()[index].idle()) return "a key lock or a pending write";
   }
+  if (!shared.holds().empty()) return "a hold";
   if (!shared.transactions().IsIdle()) return "a lock of the transaction queue";
   for (uint32_t loop = 0; loop < shared.settings().loops; ++loop) {
     if (node.node(loop).client_requests() > 0) return "a client's request";

@@ -31,16 +31,17 @@ TEST(Swap, WhatWasAgreedOnIsInstalledThoughNobodyRunsItAnyMore) {
   for (size_t node = 0; node < world.size(); ++node) EXPECT_EQ(TopologyAt(world, node), next);
 }
 
-TEST(Swap, AllNodesHaveItWhenItIsAnsweredAndAgreeInTheEndWhateverFails) {
+TEST(Swap, AllNodesHaveItOrHoldWhenItIsAnsweredAndAgreeInTheEndWhateverFails) {
   const uint64_t seeds = QuickOrFull(40, 200);
   uint64_t answered = 0;
   for (uint64_t seed = 1; seed <= seeds; ++seed) {
     SCOPED_TRACE(seed);
     World world(seed, {});
-    bool is_done = false;
+    bool is_done = false, is_healed = false;
     const auto expect_all = [&](uint8_t stored) {
       for (size_t node = 0; node < world.size(); ++node) {
-        if (!world.node(node).up()) continue;
+        if (!world.node(node).up() || (!is_healed && !world.node(node).shared().holds().empty()))
+          continue;
         EXPECT_EQ(TopologyAt(world, node).databases().Stored(0), stored) << node;
       }
     };
@@ -54,6 +55,7 @@ TEST(Swap, AllNodesHaveItWhenItIsAnsweredAndAgreeInTheEndWhateverFails) {
     }
     answered += is_done ? 1 : 0;
     HealAndWait(world);
+    is_healed = true;
     expect_all(is_done ? 1 : TopologyAt(world, 0).databases().Stored(0));
   }
   EXPECT_GT(answered, seeds / 4);

@@ -105,10 +105,10 @@ std::string ExecDuringTheHold(uint64_t seed, const Rules& rules) {
   story.Wait(2);
   World& world = story.world();
   world.Command(story.primary, {"flushall"}, {}, 1000, [](const std::string&) {});
-  const DatabaseHolds& holds = world.node(story.watcher).shared().flushes().holds();
+  const Holds& holds = world.node(story.watcher).shared().holds();
   const uint64_t until_us = world.now_us() + Operator::kSecondUs;
-  while (holds.dbs() == 0 && world.now_us() < until_us) world.RunUntil(world.now_us() + 10);
-  EXPECT_NE(holds.dbs(), 0);
+  while (holds.flushed_dbs() == 0 && world.now_us() < until_us) world.RunUntil(world.now_us() + 10);
+  EXPECT_NE(holds.flushed_dbs(), 0);
   return story.Exec();
 }
 

@@ -130,7 +130,7 @@ absl::Status LargeValue::SendSorted(PageOrder& order, size_t elements_max,
   });
 }
 
-// Release 0.2.0 lacks ZBUILD, and a user may lack the permission. Without members it does nothing.
+// A user may lack the permission for ZBUILD. Without members it does nothing.
 absl::Status LargeValue::BuildSortedSet() {
   const auto probe = target_.AskAll({{"DEL", key_}, {"ZBUILD", key_, "BYSCORE", "0"}}, "");
   if (!probe.ok()) return probe.status();

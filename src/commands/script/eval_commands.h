@@ -15,6 +15,10 @@ std::span<const CommandRow> EvalCommands();
 // The script that a command is, such as MOVE; empty: it is none of its own. Its keys are those of
 // the command, its arguments what stands behind them.
 std::string_view ScriptOf(const CommandRow& row);
+// EVAL, FCALL and their variants. MOVE runs as a script, too, but is none.
+inline bool IsClientScript(const CommandRow& row) {
+  return row.kind == RowKind::kScript && ScriptOf(row).empty();
+}
 std::string_view MoveScript();  // that of MOVE
 // Runs a SORT that reads other keys, which its arguments spell.
 inline constexpr std::string_view kSortScript = "return redis.pcall(unpack(ARGV))";

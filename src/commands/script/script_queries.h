@@ -89,7 +89,7 @@ struct ScriptQueries {
   bool IsInAllListings(uint64_t cursor, const std::string& name, uint8_t db, Kind kind) const;
 
   bool cluster_face = false;  // the client is at the cluster port
-  // A flush or a swap needs listings that stay complete, and so the global lock.
+  // A flush or a swap needs listings that stay complete, and so a barrier: the *lock*.
   bool lacks_lock = false;
   bool wants_lock = false;
   // Flushed or swapped. All their listed keys are read, so a listing may have too many.

@@ -96,15 +96,12 @@ void Members::OnMessage(Peer, LinkId, DecidedNews message, const Turn&) {
   deps_.clock.Learn(message.decided);
 }
 
-// All that can be reached, which it returns.
-std::set<Peer> Members::TellMembers(const Message& message, const Turn& turn) {
-  std::set<Peer> told;
+// All that can be reached.
+void Members::TellMembers(const Message& message, const Turn& turn) {
   for (Peer peer : turn.view->members()) {
-    if (peer == kSelf || !turn.view->link_up(peer)) continue;
-    turn.out->sends.push_back({peer, turn.loop, message});
-    told.insert(peer);
+    if (peer != kSelf && turn.view->link_up(peer))
+      turn.out->sends.push_back({peer, turn.loop, message});
   }
-  return told;
 }
 
 void Members::OnTick(const Turn& turn) {
@@ -130,9 +127,10 @@ void Members::OnTick(const Turn& turn) {
   if (running_.has_value() && turn.now_ms >= running_->deadline_ms) TimeOut(turn);
   if (deferred_.has_value()) Adopt(*std::exchange(deferred_, std::nullopt), turn);
   vote_.OnTick(turn);
-  if (running_.has_value() && running_->install_at_ms != 0) GoOn(turn);
+  if (running_.has_value() && running_->later != nullptr && turn.now_ms >= running_->later_ms)
+    (this->*std::exchange(running_->later, nullptr))(turn);
   TickRequested(turn);
-  TickPause(turn);
+  LearnOutcomeOfSwap(turn);
   TickMoves(turn);
   TickColocation(turn);
 }

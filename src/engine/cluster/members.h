@@ -23,6 +23,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <span>
@@ -31,8 +32,10 @@
 
 #include "cluster/displaced_keys.h"
 #include "cluster/successor_vote.h"
+#include "hold/barrier.h"
+#include "hold/holder.h"
+#include "loop/rounds.h"
 #include "message/broadcast_messages.h"
-#include "primary/primaries.h"
 #include "replica/hints.h"
 #include "replica/leases.h"
 #include "request/operation.h"
@@ -60,7 +63,6 @@ class Members {
     const Settings& settings;
     Store& store;
     Stripes& stripes;
-    Primaries& primaries;
     DotClock& clock;
     ClusterState& cluster;
     const ClusterTime& time;
@@ -71,6 +73,8 @@ class Members {
     CurrentRoster& roster;
     RequestedChange& requested_change;
     RollbackGuard& guard;
+    Rounds& rounds;
+    Holder& holder;
   };
   Members(const Deps& deps, DisplacedKeys& displaced_keys, std::string_view stored_vote);
 
@@ -101,11 +105,8 @@ class Members {
   void OnMessage(Peer from, LinkId link, JoinTell message, const Turn& turn);
   void OnMessage(Peer from, LinkId link, ChangeFailed message, const Turn& turn);
   void OnMessage(Peer from, LinkId link, Freeze message, const Turn& turn);
-  void OnMessage(Peer from, LinkId link, Frozen message, const Turn& turn);
   void OnMessage(Peer from, LinkId link, Install message, const Turn& turn);
-  void OnMessage(Peer from, LinkId link, Installed message, const Turn& turn);
   void OnMessage(Peer from, LinkId link, CleanAsk message, const Turn& turn);
-  void OnMessage(Peer from, LinkId link, CleanTell message, const Turn& turn);
   void OnMessage(Peer from, LinkId link, ChangeAsk message, const Turn& turn);
   void OnMessage(Peer from, LinkId link, Filled message, const Turn& turn);
   void OnMessage(Peer from, LinkId link, const SuccessorAsk& message, const Turn& turn) {
@@ -115,7 +116,6 @@ class Members {
     vote_.OnTell(from, message, turn);
   }
   void OnMessage(Peer from, LinkId link, const GiveUpAsk& message, const Turn& turn);
-  void OnMessage(Peer from, LinkId link, const GiveUpTell& message, const Turn& turn);
   void OnClusterVersion(Peer from, const ClusterVersion& message);
   void OnLinkUp(Peer peer, const Turn& turn);
   void OnLinkDown(Peer peer, const Turn& turn);
@@ -131,6 +131,7 @@ class Members {
   // CONFIG SET colocate PATTERNS, KINDRED LEAVE and the like.
   static bool Runs(const CommandRow& row);
   Submitted SubmitChange(const Request& request, std::string* reply, const Turn& turn);
+  bool has_clients() const { return !changing_.empty(); }
 
  private:
   // Where the answer to a JoinAsk or a ChangeAsk goes, and the ask's number there.
@@ -143,23 +144,23 @@ class Members {
   };
   // The change that this node runs.
   struct Running {
-    enum class Step : uint8_t { kFreezes, kChecks, kGivesUp, kAgrees, kDrains, kPauses, kInstalls };
+    using Next = void (Members::*)(const Turn&);
+    enum class Stage : uint8_t { kPrepares, kAgrees, kInstalls };
+
     Joiner joiner;
     Topology next;
-    uint64_t id = 0;  // what the members' answers name
+    uint64_t id = 0;
     uint64_t deadline_ms = 0;
     uint64_t from_epoch = 0;  // of which it is the successor
-    Step step = Step::kFreezes;
-    uint64_t install_at_ms = 0;   // when the present step goes on
-    std::set<Peer> open = {};     // members that have not answered it
-    std::set<Peer> unclean = {};  // get vnodes, and have not said that they could install it
-    bool is_proposed = false;     // so it may be chosen, whatever becomes of this run
-    // Clients see the difference: the requester is answered when all members have it, or is told.
-    bool is_for_all = false;
-    // Of a replacement, which begins with kFreezes.
-    std::string gone = {};
-    bool reaches = false;  // some member reaches that node
-    // Of a forced recovery, which begins with kChecks.
+    Stage stage = Stage::kPrepares;
+    uint64_t round = 0;    // the latest
+    Next later = nullptr;  // the step that follows at `later_ms`
+    uint64_t later_ms = 0;
+    std::set<Peer> awaited = {};            // have not answered, or not as they have to
+    bool is_proposed = false;               // so it may be chosen, whatever becomes of this run
+    std::shared_ptr<Barrier> barrier = {};  // of a swap
+    std::string gone = {};                  // of a replacement
+    // Of a forced recovery.
     std::vector<std::string> lost = {};
     std::set<Peer> survivors = {};
   };
@@ -170,7 +171,7 @@ class Members {
   AnyHeartbeat HeartbeatOf(uint64_t id, uint64_t asked_ms, const Turn& turn);
   template <typename AnyHeartbeat>
   void Learn(Peer from, const AnyHeartbeat& heartbeat, const Turn& turn);
-  std::set<Peer> TellMembers(const Message& message, const Turn& turn);
+  void TellMembers(const Message& message, const Turn& turn);
   void AnswerJoin(const Joiner& joiner, ChangeFailure failure, const Turn& turn);
   void StartJoin(const Joiner& joiner, const JoinAsk& ask, const Turn& turn);
   void StartReplacement(const Joiner& asker, const std::string& gone, Topology next,
@@ -178,9 +179,12 @@ class Members {
   // Installs a topology. False: that has to wait for a lease, and happens by itself.
   bool Adopt(const Topology& topology, const Turn& turn);
   void SuspendLeases(const Turn& turn);
-  bool TakeAnswer(Peer from, uint64_t id);
-  std::string ReasonAgainst(const Running& join, const Turn& turn) const;
-  void GoOn(const Turn& turn);
+  void OnFrozen(Tally<Frozen>&& tally, const Turn& turn);
+  bool EndIfReached(bool is_reached, const Turn& turn);
+  void OnLeasesEnded(const Turn& turn);
+  // For a round of the running change, which ends with it.
+  RoundTerms TermsOfRunning(std::set<Peer> peers, uint64_t deadline_ms);
+  void Later(Running::Next next, uint64_t at_ms);
   void EndJoin(ChangeFailure failure, const Turn& turn);
   void TimeOut(const Turn& turn);
 
@@ -189,7 +193,6 @@ class Members {
   void AskToChange(std::vector<std::string> words, const Turn& turn);
   void EndOwnChange(std::string error);
   void StartWanted(const Joiner& asker, const std::vector<std::string>& words, const Turn& turn);
-  void StartSwap(const Joiner& asker, const std::vector<std::string>& words, const Turn& turn);
   // The first epoch of the move to `target`, as far as the members that are up allow.
   absl::StatusOr<Topology> PlanMovesTo(const Topology& target, const ClusterView& view) const;
   // Why no change can begin that takes all members, in one sentence; empty: it can.
@@ -198,34 +201,33 @@ class Members {
   // --- while there are keys (members_change.cc)
   void StartChange(const Joiner& asker, Topology next, const Turn& turn);
   void BeginAgreeing(const Turn& turn);
-  void GoOnWithChange(const Turn& turn);
-  bool AskWhetherClean(const Turn& turn);  // true: somebody has to answer first
+  void AwaitClean(const Turn& turn);
   // Has all nodes agree on the successor of their topology. OnAgreed hears which one stands, maybe
   // at once.
   void Agree(const Turn& turn);
   SuccessorVote::Voters VotersOfRunning(const ClusterView& view) const;
   void OnAgreed(const std::optional<Topology>& stands, const Turn& turn);
-  void FinishSwap(const Topology& next, const Turn& turn);
-  void BeginDrain(const Turn& turn);
-  void OnDrain(LinkId link, const Freeze& message, const Turn& turn);
-  bool IsDrained() const;
-  void EndDrain(const Turn& turn);
-  void BeginPause(const Turn& turn);
-  void Pause(const Turn& turn);
-  void OnPause(LinkId link, const Freeze& message, const Turn& turn);
-  void TickPause(const Turn& turn);
-  bool IsAtRest();
+  void FreezeWrites(const Turn& turn);
+  void InstallNext(const Turn& turn);
+  void Complete(const Turn& turn);
   bool AreAllFilled(const ClusterView& view) const;
   void TickMoves(const Turn& turn);
   void StartWhenLeasesHaveEnded(Topology next, const Turn& turn);
   void StartByItself(Topology next, const Turn& turn);
+
+  // --- SWAPDB (members_swap.cc)
+  void StartSwap(const Joiner& asker, const std::vector<std::string>& words, const Turn& turn);
+  void EndSwap(const Running& swap, const Turn& turn);
+  void LearnOutcomeOfSwap(const Turn& turn);
+  void VoteOnSwap(const Turn& turn);
 
   // --- cancelling and forced recovery (members_recovery.cc)
   void StartCancel(const Joiner& asker, Topology before, const Turn& turn);
   bool CancelIfBlocking(const Turn& turn);
   // `named`: beginnings of the ids of the lost members; none: all that are unreachable.
   void StartRecovery(const Joiner& asker, std::span<const std::string> named, const Turn& turn);
-  void AskToGiveUp(Running::Step step, const Turn& turn);
+  void AskToGiveUp(bool commits, const Turn& turn);
+  void OnGivenUp(bool commits, Tally<GiveUpTell>&& tally, const Turn& turn);
   GiveUpTell GiveUp(const GiveUpAsk& ask, const Turn& turn);
 
   // --- finalizing an upgrade (members_finalize.cc)
@@ -264,11 +266,9 @@ class Members {
   Peer seed_ = kSelf;
   std::optional<Running> running_;
   std::map<uint64_t, Joiner> passed_on_;  // to the runner, by the id of the request there
-  uint64_t paused_until_ms_ = 0;          // 0: writes do not wait
-  Joiner paused_for_;                     // the runner that waits for writes to drain
-  Joiner drained_for_;                    // and for clients' commands
   std::map<Peer, Filled> filled_;         // what each has told last
   uint64_t undecided_epoch_ = 0;          // whose successor this node had accepted a second ago
+  bool spreads_swap_ = false;             // before it ends the hold of a swap that has lapsed
   uint64_t look_at_moves_ms_ = 0;
   uint64_t moved_ms_ = 0;  // the next epoch may come; 0: not all have done what this one asks
   // The requester of new colocation patterns, when these are known to all, from that epoch on.

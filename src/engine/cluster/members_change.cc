@@ -5,14 +5,11 @@
 //      that it gave up before (maintenance/cleaner.h), and would accept no writes meanwhile.
 //   1. Agree on the next topology, by a vote of the members (cluster/successor_vote.h). Of two
 //      concurrent proposals one wins, and the loser installs it.
-//   2. Pause new writes at all members and drain those in flight, so that none is refused for its
-//      epoch. Safety does not depend on this, or on every member answering: a replica refuses
-//      writes of another epoch.
+//   2. Freeze: hold new writes at all members and drain those in flight (hold/holder.h), so that
+//      none is refused for its epoch. Safety does not depend on this, or on every member answering:
+//      a replica refuses writes of another epoch.
 //   3. Install the topology at all members, and resume. A member that misses this learns of it from
 //      heartbeats.
-//
-// For SWAPDB, clients' commands are drained before step 2, and wait until all members have done
-// step 3.
 //
 // A node that gains vnodes fetches their data (maintenance/bootstrapper.h), and then reports to the
 // runner. When all have reported, the second epoch is installed in the same way. By then all leases
@@ -33,10 +30,8 @@ constexpr uint64_t kAgreeMs = 5000;         // so long they may take to agree,
 constexpr uint64_t kAskAgainMs = 50;        // and so soon it is tried again
 constexpr uint64_t kAtRestMs = 100;         // so long it is waited for writes that have begun,
 constexpr uint64_t kInstallMs = 500;        // and for members that do not answer
-constexpr uint64_t kPausedMs = 300;         // then a member resumes by itself
 constexpr uint64_t kFilledMs = 100;         // so often it is told
 constexpr uint64_t kInstallAtAllMs = 3000;  // where each of them matters
-constexpr uint64_t kDrainMs = 500;          // a swap waits so long for commands that have begun
 
 // The other members that hold a vnode by `next` and do not hold it now.
 std::set<Peer> PeersGainingVnodes(const ClusterView& view, const Topology& next) {
@@ -58,104 +53,49 @@ std::set<Peer> PeersGainingVnodes(const ClusterView& view, const Topology& next)
 void Members::StartChange(const Joiner& asker, Topology next, const Turn& turn) {
   running_ = {asker, std::move(next), ++last_id_, turn.now_ms + kAgreeMs, turn.view->epoch()};
   BeginAgreeing(turn);
-  GoOnWithChange(turn);
 }
 
 void Members::BeginAgreeing(const Turn& turn) {
-  running_->step = Running::Step::kAgrees;
-  running_->install_at_ms = turn.now_ms;
-  running_->is_for_all = running_->next.databases() != turn.view->topology().databases();
-  if (running_->is_for_all) running_->deadline_ms = UINT64_MAX;  // it may stand, and come later
-  if (!Sabotaged(deps_.settings.rules.clean_first)) {
-    running_->unclean = PeersGainingVnodes(*turn.view, running_->next);
-  }
+  running_->stage = Running::Stage::kAgrees;
+  if (running_->barrier != nullptr) running_->deadline_ms = turn.now_ms + kAgreeMs;
+  if (!Sabotaged(deps_.settings.rules.clean_first))
+    running_->awaited = PeersGainingVnodes(*turn.view, running_->next);
+  AwaitClean(turn);
 }
 
-bool Members::AskWhetherClean(const Turn& turn) {
-  std::erase_if(running_->unclean, [&](Peer peer) { return turn.view->IsRelayed(peer); });
-  for (Peer peer : running_->unclean) {
-    turn.out->sends.push_back({peer, turn.loop, CleanAsk{running_->id}});
-  }
-  return !running_->unclean.empty();
+// If one of them is gone, the change has to be planned anew.
+void Members::AwaitClean(const Turn& turn) {
+  std::set<Peer>& unclean = running_->awaited;
+  const auto is_gone = [&](Peer peer) { return IsMemberGone(*turn.view, peer); };
+  if (std::ranges::any_of(unclean, is_gone)) return TimeOut(turn);
+  std::erase_if(unclean, [&](Peer peer) { return turn.view->IsRelayed(peer); });
+  Round<CleanTell> round{TermsOfRunning(unclean, UINT64_MAX), Asking(CleanAsk())};
+  round.terms.patience_ms = 0;
+  round.terms.again_ms = kAskAgainMs;
+  round.counts = [&unclean](Peer peer, const CleanTell& tell, const Turn& then) {
+    return tell.clean_epoch >= then.view->epoch() && unclean.erase(peer) != 0;
+  };
+  round.then = [this](Tally<CleanTell>&& tally, const Turn& then) {
+    // Nor could this node install it (ClusterState::Install).
+    if (!tally.missing.empty() || (running_->gone.empty() && !deps_.cluster.is_clean()))
+      return Later(&Members::AwaitClean, then.now_ms + kAskAgainMs);
+    then.view->is_alone() ? FreezeWrites(then) : Agree(then);
+  };
+  deps_.rounds.Begin(std::move(round), turn);
 }
 
 void Members::OnMessage(Peer, LinkId link, CleanAsk message, const Turn& turn) {
   turn.out->answers.push_back({link, 0, CleanTell{message.id, deps_.cluster.clean_epoch()}});
 }
 
-void Members::OnMessage(Peer from, LinkId, CleanTell message, const Turn& turn) {
-  const bool is_awaited = running_.has_value() && running_->id == message.id &&
-                          running_->step == Running::Step::kAgrees;
-  if (!is_awaited || message.clean_epoch < turn.view->epoch()) return;
-  if (running_->unclean.erase(from) == 0 || !running_->unclean.empty()) return;
-  running_->install_at_ms = turn.now_ms;
-  GoOnWithChange(turn);
-}
-
-void Members::GoOnWithChange(const Turn& turn) {
-  Running& change = *running_;
-  if (change.step < Running::Step::kAgrees) return;
-  if (change.step == Running::Step::kAgrees) {
-    if (turn.now_ms < change.install_at_ms) return;
-    const auto is_gone = [&](Peer peer) { return IsMemberGone(*turn.view, peer); };
-    if (std::ranges::any_of(change.unclean, is_gone)) return TimeOut(turn);  // to be planned anew
-    // Nor could this node install it (ClusterState::Install).
-    if (AskWhetherClean(turn) || (change.gone.empty() && !deps_.cluster.is_clean())) {
-      change.install_at_ms = turn.now_ms + kAskAgainMs;
-      return;
-    }
-    if (turn.view->is_alone()) return BeginDrain(turn);
-    change.install_at_ms = UINT64_MAX;  // OnAgreed goes on
-    return Agree(turn);
-  }
-  const bool waits = turn.now_ms < change.install_at_ms;
-  if (change.step == Running::Step::kDrains) {
-    if (waits && (!change.open.empty() || !IsDrained())) return;
-    BeginPause(turn);
-    return GoOnWithChange(turn);
-  }
-  if (change.step == Running::Step::kPauses) {
-    if (waits && (!change.open.empty() || !IsAtRest())) return;
-    change.step = Running::Step::kInstalls;
-    change.id = ++last_id_;
-    change.install_at_ms = turn.now_ms + kInstallMs;
-    change.open = TellMembers(Install{change.id, change.next.Encode()}, turn);
-    // Usually this waits only if a member leaves, since the link to it is about to close. All
-    // others hear of it in any case.
-    const auto goes = [&](const NodeInfo& node) {
-      return !change.next.IndexOf(node.id).has_value();
-    };
-    if (change.is_for_all) {
-      change.open.insert(turn.view->members().begin(), turn.view->members().end());
-      change.open.erase(kSelf);
-      change.install_at_ms = turn.now_ms + kInstallAtAllMs;
-    } else if (std::ranges::none_of(turn.view->topology().nodes(), goes)) {
-      change.open.clear();
-    }
-    if (!change.open.empty()) return;
-  }
-  if ((!change.open.empty() && waits) || !Adopt(change.next, turn)) return;
-  const Running done = *std::exchange(running_, std::nullopt);
-  if (done.is_for_all) EndDrain(turn);
-  if (done.is_for_all && !done.open.empty()) {
-    return AnswerJoin(done.joiner,
-                      {"the change is applied, so do not repeat it; a member has not answered, and "
-                       "will apply it when it is back"},
-                      turn);
-  }
-  const auto& colocation = done.next.colocation_change();
-  if (!colocation.has_value() || !done.gone.empty()) return AnswerJoin(done.joiner, {}, turn);
-  if (done.joiner.is_nobody) return;
-  colocating_ = {done.joiner, colocation->other, done.next.epoch()};  // answered at the end
-}
-
+// A second swap would undo the first.
 void Members::TimeOut(const Turn& turn) {
-  const std::string ids =
-      ShortIdsOf(*turn.view, running_->unclean.empty() ? running_->open : running_->unclean);
+  const std::string ids = ShortIdsOf(*turn.view, running_->awaited);
   std::string why =
       fmt::format("{} did not answer in time; {}", ids.empty() ? "the members" : ids,
                   running_->is_proposed ? "it may still change" : "nothing was changed");
-  EndJoin({.why = std::move(why), .is_transient = true, .is_unknown = true}, turn);
+  const bool may_repeat = running_->barrier == nullptr || !running_->is_proposed;
+  EndJoin({.why = std::move(why), .is_transient = may_repeat, .is_unknown = true}, turn);
 }
 
 SuccessorVote::Voters Members::VotersOfRunning(const ClusterView& view) const {
@@ -188,109 +128,64 @@ void Members::Agree(const Turn& turn) {
 // `stands`: what the nodes have agreed on; nothing: that is not known.
 void Members::OnAgreed(const std::optional<Topology>& stands, const Turn& turn) {
   Running& change = *running_;
-  if (!stands.has_value()) {
-    change.install_at_ms = turn.now_ms + kAskAgainMs;
-    return;
-  }
-  if (*stands == change.next) return BeginDrain(turn);
-  TellMembers(Install{++last_id_, stands->Encode()}, turn);
+  if (!stands.has_value()) return Later(&Members::Agree, turn.now_ms + kAskAgainMs);
+  if (*stands == change.next) return FreezeWrites(turn);
+  TellMembers(Install{0, stands->Encode()}, turn);
   Adopt(*stands, turn);
-  // Another member may have finished this swap, and a second one would undo it.
-  if (change.is_for_all && stands->databases() == change.next.databases())
+  // Another member may have finished this swap, and have gone on to a later epoch.
+  if (change.barrier != nullptr && stands->databases() == change.next.databases())
     return EndJoin({.why = "the change is applied, so do not repeat it"}, turn);
+  change.is_proposed = stands->epoch() > change.next.epoch();
+  if (change.barrier != nullptr && change.is_proposed) return TimeOut(turn);
   EndJoin(ChangeFailure::Transient("a concurrent change came first"), turn);
 }
 
-// A runner may have died after its change was agreed on, and before any node installed it. The next
-// change would find that out, but databases are not to be swapped days after a client has asked.
-void Members::OnSecond(const Turn& turn) {
-  const ClusterView& view = *turn.view;
-  if (view.is_alone() || running_.has_value() || view.topology().is_moving()) return;
-  const std::optional<Topology> accepted = vote_.Accepted(view);
-  if (accepted.has_value() && std::exchange(undecided_epoch_, view.epoch()) == view.epoch())
-    FinishSwap(*accepted, turn);
+// A swap changes no quorum, and its clients wait already.
+void Members::FreezeWrites(const Turn& turn) {
+  running_->stage = Running::Stage::kInstalls;
+  running_->deadline_ms = UINT64_MAX;
+  if (running_->barrier != nullptr) return InstallNext(turn);
+  const uint64_t until_ms = Sabotaged(deps_.settings.rules.freeze_briefly)
+                                ? UINT64_MAX
+                                : turn.now_ms + kAtRestMs + 3 * turn.view->longest_round_trip_ms();
+  deps_.holder.Ask(FreezeOf(*turn.view),
+                   {.terms = TermsOfRunning(AllMembers(*turn.view), until_ms),
+                    .then = [this](auto&&, const Turn& then) { InstallNext(then); }},
+                   turn);
 }
 
-void Members::FinishSwap(const Topology& next, const Turn& turn) {
-  const bool is_swap =
-      next.epoch() == turn.view->epoch() + 1 && next.databases() != turn.topology().databases();
-  if (is_swap && !running_.has_value() && AwaitedVoters(*turn.view).empty())
-    StartByItself(next, turn);
-}
-
-// A command that has begun would work on the other database after a swap, behind later commands.
-void Members::BeginDrain(const Turn& turn) {
-  Running& change = *running_;
-  if (!change.is_for_all || turn.view->peer_version() < kVersionOfHolds) return BeginPause(turn);
-  change.step = Running::Step::kDrains;
-  change.install_at_ms = turn.DeadlineMs(kDrainMs);
-  change.id = ++last_id_;
-  OnDrain(0, {.drains = true}, turn);
-  change.open = TellMembers(Freeze{.id = change.id, .drains = true}, turn);
-}
-
-void Members::EndDrain(const Turn& turn) {
-  deps_.flushes.holds().EndDrain();
-  if (turn.view->peer_version() >= kVersionOfHolds) TellMembers(Freeze{.resumes = true}, turn);
-}
-
-void Members::BeginPause(const Turn& turn) {
-  Running& change = *running_;
-  change.step = Running::Step::kPauses;
-  change.deadline_ms = UINT64_MAX;
-  change.install_at_ms = turn.now_ms + kAtRestMs + 3 * turn.view->longest_round_trip_ms();
-  change.id = ++last_id_;
-  Pause(turn);
-  change.open = TellMembers(Freeze{change.id, {}, true}, turn);
-}
-
-// --- each member
-
-void Members::OnDrain(LinkId link, const Freeze& message, const Turn& turn) {
-  drained_for_ = {link, message.id};
-  if (message.resumes) return deps_.flushes.holds().EndDrain();
-  deps_.flushes.holds().BeginDrain(turn.now_ms + 2 * (kDrainMs + turn.view->extra_timeout_ms()));
-}
-
-bool Members::IsDrained() const {
-  return deps_.flushes.holds().drained_loops() == deps_.settings.loops ||
-         Sabotaged(deps_.settings.rules.drain_for_swap);
-}
-
-void Members::Pause(const Turn& turn) {
-  paused_until_ms_ = turn.now_ms + kPausedMs + 4 * turn.view->longest_round_trip_ms();
-  deps_.cluster.SetPaused(true);
-}
-
-void Members::OnPause(LinkId link, const Freeze& message, const Turn& turn) {
-  if (running_.has_value()) return;  // one of two runners has to give way
-  Pause(turn);
-  paused_for_ = {link, message.id};
-}
-
-bool Members::IsAtRest() {
-  for (uint32_t index = 0; index < deps_.stripes.size(); ++index) {
-    Stripe& stripe = deps_.stripes[index];
-    Primary& primary = deps_.primaries[index];
-    std::lock_guard lock(stripe.mutex());
-    if (!primary.IsAtRest()) return false;
+// It waits for a swap, and if a member leaves, since the link to that is about to close. All others
+// hear of it in any case.
+void Members::InstallNext(const Turn& turn) {
+  const Topology& next = running_->next;
+  const bool is_swap = running_->barrier != nullptr;
+  const auto goes = [&next](const NodeInfo& node) { return !next.IndexOf(node.id).has_value(); };
+  if (!is_swap && std::ranges::none_of(turn.topology().nodes(), goes)) {
+    TellMembers(Install{0, next.Encode()}, turn);
+    return Complete(turn);
   }
-  return true;
+  const uint64_t until_ms = turn.now_ms + (is_swap ? kInstallAtAllMs : kInstallMs);
+  Round<Installed> round{TermsOfRunning(OtherMembers(*turn.view), until_ms),
+                         Asking(Install{0, next.Encode()})};
+  round.counts = [this, is_swap](Peer, const Installed& installed, const Turn& then) {
+    Adopt(running_->next, then);
+    return !is_swap || installed.epoch >= running_->next.epoch();
+  };
+  round.then = [this](Tally<Installed>&& tally, const Turn& then) {
+    running_->awaited = std::move(tally.missing);
+    Complete(then);
+  };
+  deps_.rounds.Begin(std::move(round), turn);
 }
 
-void Members::TickPause(const Turn& turn) {
-  if (drained_for_.ask_id != 0 && IsDrained()) {
-    turn.out->answers.push_back(
-        {drained_for_.link, 0, Frozen{std::exchange(drained_for_.ask_id, 0), turn.view->epoch()}});
-  }
-  if (paused_until_ms_ == 0) return;
-  if (paused_for_.ask_id != 0 && IsAtRest()) {
-    turn.out->answers.push_back(
-        {paused_for_.link, 0, Frozen{std::exchange(paused_for_.ask_id, 0), turn.view->epoch()}});
-  }
-  if (turn.now_ms < paused_until_ms_) return;
-  paused_until_ms_ = 0;
-  deps_.cluster.SetPaused(false);
+void Members::Complete(const Turn& turn) {
+  if (!Adopt(running_->next, turn)) return Later(&Members::Complete, turn.now_ms);
+  const Running done = *std::exchange(running_, std::nullopt);
+  if (done.barrier != nullptr) return EndSwap(done, turn);
+  const auto& colocation = done.next.colocation_change();
+  if (!colocation.has_value() || !done.gone.empty()) return AnswerJoin(done.joiner, {}, turn);
+  if (done.joiner.is_nobody) return;
+  colocating_ = {done.joiner, colocation->other, done.next.epoch()};  // answered at the end
 }
 
 // --- the second epoch

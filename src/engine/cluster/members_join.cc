@@ -1,5 +1,6 @@
 // How the members of a cluster take a new one, or one in the place of another.
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "absl/status/statusor.h"
@@ -155,8 +156,16 @@ void Members::StartReplacement(const Joiner& asker, const std::string& gone, Top
               view.epoch()};
   running_->gone = gone;
   SuspendLeases(turn);
-  running_->open = TellMembers(Freeze{running_->id, gone}, turn);
-  GoOn(turn);
+  running_->awaited = OtherMembers(view);
+  std::erase_if(running_->awaited, [&view](Peer peer) { return !view.link_up(peer); });
+  deps_.rounds.Begin<Frozen>(
+      {.terms = TermsOfRunning(running_->awaited, UINT64_MAX),
+       .question = Asking(Freeze{.gone = gone}),
+       .counts = [this](Peer peer, const Frozen&,
+                        const Turn&) { return running_->awaited.erase(peer) != 0; },
+       .is_enough = kUntilOneIsMissing,
+       .then = std::bind_front(&Members::OnFrozen, this)},
+      turn);
 }
 
 // The node that is replaced may have been alive a moment ago, and read under a lease.
@@ -167,68 +176,58 @@ void Members::SuspendLeases(const Turn& turn) {
 }
 
 void Members::OnMessage(Peer from, LinkId link, Freeze message, const Turn& turn) {
-  if (message.drains || message.resumes) {
-    if (turn.view->IsMember(from)) OnDrain(link, message, turn);
-    return;
-  }
-  // No later epoch would end the pause that a node asks for after it has left.
-  if (message.pauses && !turn.view->IsMember(from) && !turn.view->is_alone()) return;
-  if (message.pauses) return OnPause(link, message, turn);
+  if (message.pauses || message.drains || message.resumes)
+    return deps_.holder.OnPreviousForm(from, link, message, turn);
   SuspendLeases(turn);
   const bool reaches = turn.view->link_up(deps_.cluster.PeerOf(message.gone));
   turn.out->answers.push_back({link, 0, Frozen{message.id, turn.view->epoch(), reaches}});
 }
 
-void Members::OnMessage(Peer from, LinkId, Frozen message, const Turn& turn) {
-  if (!TakeAnswer(from, message.id)) return;
-  running_->reaches = running_->reaches || message.reaches;
-  GoOn(turn);
+void Members::OnFrozen(Tally<Frozen>&& tally, const Turn& turn) {
+  if (!tally.missing.empty()) return EndJoin(Unreachable("a member could not be reached"), turn);
+  const auto reaches = [](const auto& each) { return each.second.reaches; };
+  if (EndIfReached(std::ranges::any_of(tally.answers, reaches), turn)) return;
+  Later(&Members::OnLeasesEnded, turn.now_ms + Leases::AllEndedMs(turn.topology().HasSites()));
 }
 
-void Members::OnMessage(Peer from, LinkId, Installed message, const Turn& turn) {
-  if (!TakeAnswer(from, message.id) || running_->step != Running::Step::kInstalls) return;
-  Adopt(running_->next, turn);
-  GoOn(turn);
+// Only a node that nobody reaches is replaced.
+bool Members::EndIfReached(bool is_reached, const Turn& turn) {
+  const std::string gone = running_->gone;
+  if (!is_reached && !turn.view->link_up(deps_.cluster.PeerOf(gone))) return false;
+  EndJoin(ChangeFailure::Transient(fmt::format("node {} may not be gone yet", gone)), turn);
+  return true;
 }
 
-bool Members::TakeAnswer(Peer from, uint64_t id) {
-  return running_.has_value() && running_->id == id && running_->open.erase(from) != 0;
-}
-
-// Why the join cannot go on, now that the members have answered.
-std::string Members::ReasonAgainst(const Running& join, const Turn& turn) const {
-  const bool reaches = join.reaches || turn.view->link_up(deps_.cluster.PeerOf(join.gone));
-  return reaches ? fmt::format("node {} may not be gone yet", join.gone) : "";
-}
-
-void Members::GoOn(const Turn& turn) {
-  if (running_->step != Running::Step::kFreezes) return GoOnWithChange(turn);
-  if (!running_->open.empty()) return;
-  if (std::string why = ReasonAgainst(*running_, turn); !why.empty()) {
-    return EndJoin(ChangeFailure::Transient(std::move(why)), turn);
-  }
-  if (running_->install_at_ms == 0)
-    running_->install_at_ms = turn.now_ms + Leases::AllEndedMs(turn.topology().HasSites());
-  if (turn.now_ms < running_->install_at_ms) return;
+void Members::OnLeasesEnded(const Turn& turn) {
+  if (EndIfReached(false, turn)) return;
   running_->deadline_ms += kVoteOnReplacementMs;
   BeginAgreeing(turn);
-  GoOnWithChange(turn);
 }
 
+// Members that are suspected are waited for all the same.
+RoundTerms Members::TermsOfRunning(std::set<Peer> peers, uint64_t deadline_ms) {
+  running_->round = deps_.rounds.NewId();
+  return {std::move(peers), deadline_ms, deadline_ms, 0, running_->round};
+}
+
+void Members::Later(Running::Next next, uint64_t at_ms) {
+  running_->later = next;
+  running_->later_ms = at_ms;
+}
+
+// The holds of a swap that may have been chosen stay until their nodes know the outcome.
 void Members::EndJoin(ChangeFailure failure, const Turn& turn) {
-  AnswerJoin(std::exchange(running_, std::nullopt)->joiner, std::move(failure), turn);
+  const Running ended = *std::exchange(running_, std::nullopt);
+  deps_.rounds.Cancel(ended.round);
+  if (ended.barrier != nullptr)
+    ended.is_proposed ? ended.barrier->Leave() : ended.barrier->Release(turn);
+  AnswerJoin(ended.joiner, std::move(failure), turn);
 }
 
 void Members::OnLinkDown(Peer peer, const Turn& turn) {
-  if (running_.has_value()) {
-    if (running_->survivors.contains(peer) && running_->step < Running::Step::kPauses) {
-      EndJoin(Unreachable("a survivor could not be reached"), turn);
-    } else if (running_->step == Running::Step::kFreezes && running_->open.contains(peer)) {
-      EndJoin(Unreachable("a member could not be reached"), turn);
-    } else if (!running_->is_for_all) {
-      running_->open.erase(peer);
-    }
-  }
+  if (running_.has_value() && running_->survivors.contains(peer) &&
+      running_->stage != Running::Stage::kInstalls)
+    EndJoin(Unreachable("a survivor could not be reached"), turn);
   std::erase_if(passed_on_, [&](const auto& each) {
     const bool is_lost = each.second.passed_to == peer;
     // A join can be repeated, but a second SWAPDB would undo the first.

@@ -16,6 +16,7 @@
 //
 // Each step may be repeated, so after any interruption the operator just asks again.
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "base/quoted.h"
@@ -112,44 +113,42 @@ void Members::StartRecovery(const Joiner& asker, std::span<const std::string> na
     }
   }
   const bool is_stuck = running_.has_value() && running_->survivors.empty() &&
-                        running_->step == Running::Step::kAgrees;
+                        running_->stage == Running::Stage::kAgrees;
   if (is_stuck)
     EndJoin({.why = "a forced recovery has begun; it may still change", .is_unknown = true}, turn);
   if (running_.has_value()) return put_off("the cluster is being changed at this moment");
-  running_ = {asker, PlanRecovery(view.topology(), lost, deps_.settings.rules.recover_from_all), 0,
-              turn.now_ms + kGiveUpMs, view.epoch()};
+  running_ = {asker, PlanRecovery(view.topology(), lost, deps_.settings.rules.recover_from_all),
+              ++last_id_, turn.now_ms + kGiveUpMs, view.epoch()};
   running_->lost = std::move(lost);
   running_->survivors = std::move(survivors);
-  AskToGiveUp(Running::Step::kChecks, turn);
+  AskToGiveUp(/*commits=*/false, turn);
 }
 
-void Members::AskToGiveUp(Running::Step step, const Turn& turn) {
-  Running& recovery = *running_;
-  recovery.step = step;
-  recovery.is_proposed = step == Running::Step::kGivesUp;
-  recovery.id = ++last_id_;
-  recovery.open = recovery.survivors;
-  const GiveUpAsk ask{recovery.id, recovery.lost, step == Running::Step::kGivesUp};
-  for (Peer peer : recovery.survivors) {
-    if (peer != kSelf) turn.out->sends.push_back({peer, turn.loop, ask});
-  }
-  // The vote makes it durable here.
-  OnMessage(kSelf, 0, GiveUp(ask, turn), turn);
+void Members::AskToGiveUp(bool commits, const Turn& turn) {
+  running_->is_proposed = commits;
+  running_->awaited = running_->survivors;
+  deps_.rounds.Begin<GiveUpTell>(
+      {.terms = TermsOfRunning(running_->survivors, UINT64_MAX),
+       .question = Asking(GiveUpAsk{0, running_->lost, commits}),
+       .counts = [this](Peer peer, const GiveUpTell&,
+                        const Turn&) { return running_->awaited.erase(peer) != 0; },
+       .is_enough = kUntilOneIsMissing,
+       .then = std::bind_front(&Members::OnGivenUp, this, commits)},
+      turn);
 }
 
-void Members::OnMessage(Peer from, LinkId, const GiveUpTell& message, const Turn& turn) {
-  if (!TakeAnswer(from, message.id)) return;
-  if (!message.reached.empty()) {
+void Members::OnGivenUp(bool commits, Tally<GiveUpTell>&& tally, const Turn& turn) {
+  for (const auto& [peer, tell] : tally.answers) {
+    if (tell.reached.empty()) continue;
     return EndJoin(
         {fmt::format(
             "node {} still reaches node {}, so that is not given up; stop it, and try again",
-            deps_.cluster.IdOf(from).value_or("").substr(0, 8), message.reached.substr(0, 8))},
+            deps_.cluster.IdOf(peer).value_or("").substr(0, 8), tell.reached.substr(0, 8))},
         turn);
   }
-  if (!running_->open.empty()) return;
-  if (running_->step == Running::Step::kChecks) return AskToGiveUp(Running::Step::kGivesUp, turn);
-  BeginAgreeing(turn);
-  running_->install_at_ms += Leases::AllEndedMs(turn.topology().HasSites());
+  if (!tally.missing.empty()) return TimeOut(turn);
+  if (!commits) return AskToGiveUp(/*commits=*/true, turn);
+  Later(&Members::BeginAgreeing, turn.now_ms + Leases::AllEndedMs(turn.topology().HasSites()));
 }
 
 // --- each survivor

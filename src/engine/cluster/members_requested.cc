@@ -4,13 +4,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/number.h"
 #include "cluster/members.h"
 #include "command/handler_tools.h"
 #include "fmt/format.h"
 #include "request/awaited_members.h"
 #include "request/redundancy.h"
-#include "store/keys.h"
 #include "topology/moves.h"
 #include "topology/planner.h"
 #include "topology/vacancy.h"
@@ -247,21 +245,6 @@ void Members::Remove(std::vector<std::string> node_ids, const Turn& turn) {
   nobody.is_nobody = true;
   node_ids.insert(node_ids.begin(), "leave");
   StartWanted(nobody, node_ids, turn);
-}
-
-// A member that had not heard of it would serve its clients from the other database.
-void Members::StartSwap(const Joiner& asker, const std::vector<std::string>& words,
-                        const Turn& turn) {
-  const auto one = static_cast<uint64_t>(ParseInt64(words[1]).value_or(-1));
-  const auto other = static_cast<uint64_t>(ParseInt64(words[2]).value_or(-1));
-  if (std::max(one, other) >= kDatabases)
-    return AnswerJoin(asker, {"there is no such database"}, turn);
-  if (std::string why = WhyNotWithAll(*turn.view); !why.empty())
-    return AnswerJoin(asker, ChangeFailure::Transient(std::move(why)), turn);
-  StartChange(
-      asker,
-      PlanSwap(turn.view->topology(), static_cast<uint8_t>(one), static_cast<uint8_t>(other)),
-      turn);
 }
 
 absl::StatusOr<Topology> Members::PlanMovesTo(const Topology& target,

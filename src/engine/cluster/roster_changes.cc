@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "message/broadcast_messages.h"
 #include "request/awaited_members.h"
 #include "request/error_reply.h"
 #include "request/internal_commands.h"
@@ -23,10 +24,11 @@ constexpr uint64_t kRestWhileReservedMs = 5;
 constexpr uint64_t kRestAfterFailureMs = 100;
 
 // Empty if all have heard. One whose clock is off is not alive, and may have refused the roster.
-std::string ErrorOfUntoldMembers(const NewsBroadcast::Answers& heard, const ClusterView& view) {
+std::string ErrorOfUntoldMembers(const Tally<ScriptNewsHeard>& heard, const ClusterView& view) {
   std::set<Peer> untold;
   for (const Peer peer : view.members()) {
-    if (peer != kSelf && !view.IsVacant(peer) && !(heard.contains(peer) && view.alive(peer)))
+    if (peer != kSelf && !view.IsVacant(peer) &&
+        !(heard.answers.contains(peer) && view.alive(peer)))
       untold.insert(peer);
   }
   if (untold.empty()) return {};
@@ -39,7 +41,7 @@ std::string ErrorOfUntoldMembers(const NewsBroadcast::Answers& heard, const Clus
 RosterChanges::RosterChanges(const Deps& deps) : deps_(deps) {}
 
 uint64_t RosterChanges::Submit(RosterChange change, const Turn& turn) {
-  const uint64_t id = deps_.broadcast.NewNumber();
+  const uint64_t id = deps_.rounds.NewId();
   Submit(id, std::move(change), turn);
   return id;
 }
@@ -179,7 +181,7 @@ void RosterChanges::TellAndAnswer(Batch batch, const Turn& turn) {
   // A change that was late to get its turn waits for the members like any other.
   deadline_ms = std::max(deadline_ms, turn.now_ms + deps_.settings.suspect_after_ms);
   const auto answer = [answered = std::make_shared<Batch>(std::move(batch)),
-                       after = deps_.store.last_sequence()](const NewsBroadcast::Answers& heard,
+                       after = deps_.store.last_sequence()](const Tally<ScriptNewsHeard>& heard,
                                                             const Turn& later) {
     const std::string error = ErrorOfUntoldMembers(heard, *later.view);
     for (Pending& pending : *answered) {
@@ -191,7 +193,11 @@ void RosterChanges::TellAndAnswer(Batch batch, const Turn& turn) {
   if (!is_edited || turn.view->is_alone()) return answer({}, turn);
   ScriptNews news{0, ScriptNews::What::kRoster, {deps_.roster.snapshot().roster->Encode()}};
   if (Sabotaged(deps_.settings.rules.roster_told_first)) deadline_ms = 0;
-  deps_.broadcast.Tell(std::move(news), deadline_ms, answer, turn);
+  deps_.rounds.Begin<ScriptNewsHeard>(
+      {.terms = {OtherMembers(*turn.view), deadline_ms, deadline_ms},
+       .question = Asking(std::move(news)),
+       .then = answer},
+      turn);
 }
 
 void RosterChanges::OnTick(const Turn& turn) {

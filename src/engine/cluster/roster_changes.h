@@ -21,9 +21,9 @@
 #include <string>
 #include <vector>
 
-#include "cluster/news_broadcast.h"
 #include "cluster/seeker.h"
 #include "loop/record_loader.h"
+#include "loop/rounds.h"
 #include "membership/roster.h"
 #include "request/job.h"
 #include "request/request.h"
@@ -49,7 +49,7 @@ class RosterChanges {
     RecordLoader& loader;
     Router& router;
     const Seeker& seeker;
-    NewsBroadcast& broadcast;
+    Rounds& rounds;
   };
   explicit RosterChanges(const Deps& deps);
 
@@ -59,6 +59,8 @@ class RosterChanges {
   void Submit(uint64_t id, RosterChange change, const Turn& turn);
   // A change that nobody waits for. It has no deadline, and is tried until a majority takes it.
   void Insist(RosterChange change, const Turn& turn);
+
+  bool idle() const { return waiting_.empty() && proposed_.empty(); }
 
   void OnTick(const Turn& turn);
   // Finds a roster that reached the key and no node, because its proposer died or lost the answer.

@@ -143,13 +143,17 @@ Submitted ScriptLibrary::Submit(const Request& request, std::string* reply, cons
     news.what = kills ? ScriptNews::What::kKilled : ScriptNews::What::kFlushed;
     ReplyWriter(&answer, request.protocol).Simple("OK");
   }
-  const uint64_t id = deps_.broadcast.NewNumber();
+  const uint64_t id = deps_.rounds.NewId();
   const bool has_to_kill = !Take(news, turn) && kills;
-  const auto then = [id, has_to_kill, answer](bool killed, const Turn& later) {
+  const auto then = [id, has_to_kill, answer](Tally<ScriptNewsHeard>&& heard, const Turn& later) {
+    const bool killed =
+        std::ranges::any_of(heard.answers, [](const auto& each) { return each.second.killed; });
     later.out->replies.push_back(
         {id, 0, has_to_kill && !killed ? ErrorReply(kNotBusy, 2) : answer});
   };
-  deps_.broadcast.Send(std::move(news), request.deadline_ms, then, turn);
+  const RoundTerms terms{OtherMembers(*turn.view), request.deadline_ms, request.deadline_ms};
+  deps_.rounds.Begin<ScriptNewsHeard>(
+      {.terms = terms, .question = Asking(std::move(news)), .then = then}, turn);
   return {.id = id};
 }
 

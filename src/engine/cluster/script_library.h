@@ -10,8 +10,9 @@
 #include <cstdint>
 #include <string>
 
-#include "cluster/news_broadcast.h"
 #include "cluster/roster_changes.h"
+#include "loop/rounds.h"
+#include "message/broadcast_messages.h"
 #include "request/operation.h"
 #include "request/request.h"
 #include "roster/current_roster.h"
@@ -31,7 +32,7 @@ class ScriptLibrary {
     CurrentRoster& roster;
     Scripts& scripts;
     SlowScripts& slow_scripts;
-    NewsBroadcast& broadcast;
+    Rounds& rounds;
     RosterChanges& roster_changes;
   };
   explicit ScriptLibrary(const Deps& deps) : deps_(deps) {}

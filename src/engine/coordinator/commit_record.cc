@@ -10,8 +10,6 @@
 #include "loop/held_records.h"
 #include "loop/share_pass.h"
 #include "request/decision_key.h"
-#include "request/internal_commands.h"
-#include "request/locate.h"
 #include "request/settings.h"
 #include "routing/router.h"
 #include "state/dot_clock.h"
@@ -21,18 +19,7 @@ namespace kindred {
 
 namespace {
 
-constexpr int kNamesTriedMax = 32;
 constexpr size_t kShownAtOnceKeysMax = 1024;
-
-// Ranks a vnode as the place of a commit record; lower is better. 3: it has no majority. 2: a dead
-// replica would delay garbage collection, unlike in other vnodes. 1: its primary is remote.
-int DrawbackOf(uint32_t vnode, const ClusterView& view) {
-  const ReplicaSet& replicas = view.ReplicasOf(vnode);
-  const PeerList alive = view.AliveOf(replicas);
-  if (!replicas.IsMajority(alive)) return 3;
-  if (alive.size() < replicas.size() && view.members().size() > replicas.size()) return 2;
-  return view.PrimaryOf(vnode) == kSelf ? 0 : 1;
-}
 
 std::set<Peer> ReplicasOfAll(CommitRecord::Keys keys, const ClusterView& view) {
   std::set<Peer> peers;
@@ -71,17 +58,7 @@ void ShowOwnCopy(Stripe& stripe, std::string_view key, const std::string& decisi
 void CommitRecord::Open(uint64_t extra_ms, const Turn& turn) {
   CHECK(!is_open());
   epoch_ = turn.view->dealt_epoch();
-  const uint64_t until_ms = turn.time_ms + deps_.settings.decide_ms + extra_ms;
-  const Dot since{deps_.clock.actor(), kSinceOfQueueing};
-  std::string key;
-  for (int i = 0, least = INT32_MAX; i < kNamesTriedMax && least > 0; ++i) {
-    const std::string name = NameOfDecision(until_ms, since, deps_.clock.Name(turn.now_ms));
-    const int drawback =
-        DrawbackOf(LocateKey(turn.topology(), name, kOwnDatabase, &key), *turn.view);
-    if (drawback >= least) continue;
-    least = drawback;
-    key_ = key;
-  }
+  key_ = NewDecisionKey(deps_.clock, turn.time_ms + deps_.settings.decide_ms + extra_ms, turn);
 }
 
 void CommitRecord::Commit(Keys keys, const Job& terms, const Then& then, const Turn& turn) {
@@ -98,32 +75,12 @@ void CommitRecord::Commit(Keys keys, const Job& terms, const Then& then, const T
       if (!view.alive(peer) && !is_awaited) excused.push_back(view.NumberOf(peer));
     }
   }
-  Write(CommandOnRecord(turn.topology(), DecideRow(), key_, DoneExcusing(epoch_, excused)),
-        /*may_stand=*/false, terms, then, turn);
-}
-
-void CommitRecord::Write(const std::shared_ptr<const Commands>& decide, bool may_stand,
-                         const Job& terms, const Then& then, const Turn& turn) {
-  CHECK(is_open());
-  const auto hear = [this, decide, may_stand, &terms, then](JobResult&& result, const Turn& later) {
-    const Rules& rules = deps_.settings.rules;
-    if (const std::optional<std::string> stands = result.Text()) {
-      if (SaysDone(*stands) || Sabotaged(rules.heed_decision))
-        return then(Result::kCommitted, later);
-      const bool is_late = later.time_ms > DecideUntilMs(SplitRecordKey(key_)->key);
-      if (!is_late) return then(Result::kAborted, later);
-      // An earlier "done" may have been applied and collected since.
-      if (!may_stand) return then(Result::kExpired, later);
-    }
-    if ((!may_stand && result.outcome == Outcome::kRefused) || Sabotaged(rules.drop_before_asked))
-      return then(Result::kRefused, later);
-    // The primary may have changed. A retry is safe, because the commit record is written once.
-    if (result.outcome == Outcome::kUnknown && deps_.router.timeouts().HasTime(terms, later))
-      return Write(decide, /*may_stand=*/true, terms, then, later);
-    key_.clear();
-    then(Result::kUnknown, later);
+  const auto hear = [this, then](Result result, const Turn& later) {
+    if (result == Result::kUnknown) key_.clear();
+    then(result, later);
   };
-  deps_.router.Send(terms.Part(decide, hear), {.when_durable = true}, turn);
+  DecisionWrite{deps_.router, deps_.settings.rules, key_, terms, hear}.Begin(
+      DoneExcusing(epoch_, excused), turn);
 }
 
 // A node that has a share and misses the verdict recovers it from the commit record.

@@ -6,11 +6,11 @@
 #ifndef KINDRED_COORDINATOR_COMMIT_RECORD_H_
 #define KINDRED_COORDINATOR_COMMIT_RECORD_H_
 
-#include <functional>
 #include <span>
 #include <string>
 
 #include "request/job.h"
+#include "routing/decision_write.h"
 
 namespace kindred {
 
@@ -32,14 +32,8 @@ class CommitRecord {
     Concluder& concluder;
   };
 
-  enum class Result : uint8_t {
-    kCommitted,
-    kAborted,  // by a participant that was in doubt
-    kExpired,  // aborted, as the attempt has taken too long
-    kRefused,  // nothing was written
-    kUnknown,  // it is closed, and the participants recover the outcome
-  };
-  using Then = std::function<void(Result, const Turn&)>;
+  using Result = DecisionResult;  // with kUnknown it is closed
+  using Then = DecisionWrite::Then;
   using Keys = std::span<const std::string>;  // all record keys of the transaction
 
   explicit CommitRecord(const Deps& deps) : deps_(deps) {}
@@ -59,8 +53,6 @@ class CommitRecord {
 
  private:
   void Announce(const Verdict& verdict, Keys keys, const Turn& turn) const;
-  void Write(const std::shared_ptr<const Commands>& decide, bool may_stand, const Job& terms,
-             const Then& then, const Turn& turn);
 
   const Deps& deps_;
   std::string key_;

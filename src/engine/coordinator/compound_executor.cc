@@ -8,9 +8,8 @@
 #include "absl/functional/function_ref.h"
 #include "base/hash.h"
 #include "coordinator/group_queue.h"
-#include "loop/global_lock.h"
+#include "hold/barrier.h"
 #include "loop/job_ids.h"
-#include "request/database_holds.h"
 #include "request/locate.h"
 #include "request/settings.h"
 #include "resp/errors.h"
@@ -24,7 +23,8 @@ namespace kindred {
 namespace {
 
 constexpr uint32_t kRunsMax = 64;  // for a script that misses other inputs each time
-constexpr uint32_t kLockLapsesMax = 5;
+// Work on so many keys may stall a loop for a millisecond.
+constexpr uint64_t kListedKeysPerMs = 20;
 // After so many runs, or with so many keys, dry runs find the rest.
 constexpr uint32_t kDiscoverAfterRuns = 5;
 constexpr size_t kDiscoverAboveKeys = 1000;
@@ -40,10 +40,13 @@ bool IsTooLongForLoop(const Commands& commands) {
          (commands.keys.size() > kKeysOnLoopMax && !commands.HasScripts());
 }
 
-// A slow script takes no locks, as others would wait for as long as it computes.
+// A slow script takes no locks, as others would wait for as long as it computes. Under a barrier
+// there are no others.
 GroupQueue::Locks LocksOf(const Job& group, const Rules& rules) {
   GroupQueue::Locks locks;
-  if (group.needs->is_slow || (IsLarge(group) && Sabotaged(rules.queue_large))) return locks;
+  if (group.needs->is_slow || group.needs->barrier != nullptr ||
+      (IsLarge(group) && Sabotaged(rules.queue_large)))
+    return locks;
   for (std::string_view key : group.commands->keys)
     locks.push_back(Hash64(key.substr(kRecordKeyPrefixBytes), FlaggedDbOf(key)));
   for (const MissingInputs::Key& key : group.needs->keys) locks.push_back(Hash64(key.name, key.db));
@@ -127,7 +130,7 @@ Job CompoundExecutor::Attempt() {
 void CompoundExecutor::OnRan(JobResult&& result, const Turn& turn) {
   if (needs_->is_slow) ExtendDeadline(&job_.deadline_ms, turn);
   if (result.outcome == Outcome::kNotHere) return RunHere(turn);
-  if (claim_ != 0 && result.failure.reason == FailureReason::kNoWaitAbort)
+  if (needs_->barrier != nullptr && result.failure.reason == FailureReason::kNoWaitAbort)
     return OnLockLapsed(turn);
   if (result.outcome != Outcome::kWants) return End(std::move(result), turn);
   MissingInputs wants;
@@ -148,15 +151,15 @@ void CompoundExecutor::OnRan(JobResult&& result, const Turn& turn) {
   const bool discovers =
       (wants.queries || wants_keys) && (runs_ >= kDiscoverAfterRuns || keys() > kDiscoverAboveKeys);
   if (!wants.queries) return discovers ? Discover(turn) : Run(turn);
-  if (needs_->queries == nullptr) needs_->queries = NewQueries(turn);
+  if (needs_->queries == nullptr) needs_->queries = NewQueries();
   needs_->queries->wants_lock ? Lock(discovers, turn) : AnswerQueries(discovers, turn);
 }
 
 void CompoundExecutor::AnswerQueries(bool discovers, const Turn& turn) {
   const auto go_on = [self = shared_from_this(), discovers](JobResult&& asked, const Turn& then) {
     if (asked.failure) return self->End(std::move(asked), then);
-    if (self->claim_ != 0)
-      self->deps_.global_lock.ExpectKeys(self->claim_, self->needs_->queries->ListedKeys(), then);
+    if (const auto& barrier = self->needs_->barrier)
+      barrier->LengthenLease(self->needs_->queries->ListedKeys() / kListedKeysPerMs, then);
     ExtendDeadline(&self->job_.deadline_ms, then);
     discovers ? self->Discover(then) : self->Run(then);
   };
@@ -167,29 +170,31 @@ void CompoundExecutor::Lock(bool discovers, const Turn& turn) {
   needs_->queries->lacks_lock = needs_->queries->wants_lock = false;
   if (!Sabotaged(deps_.settings.rules.list_anew)) needs_->queries->ForgetKeys();
   job_.consistency.read = Level::Quorum();  // A single replica may lack keys.
-  claim_ = Hash64(std::to_string(deps_.clock.Name(turn.now_ms)), deps_.clock.actor()) | 1;
-  const auto go_on = [self = shared_from_this(), discovers](const Turn& then) {
+  const auto go_on = [self = shared_from_this(), discovers](JobResult&& refusal, const Turn& then) {
+    if (refusal.failure) return self->End(std::move(refusal), then);
+    self->needs_->barrier->LengthenLease(self->keys() / kListedKeysPerMs, then);
     self->AnswerQueries(discovers, then);
   };
-  needs_->locked_until_ms = deps_.global_lock.Acquire(claim_, lapses_, go_on, turn);
-  deps_.global_lock.ExpectKeys(claim_, keys(), turn);
+  needs_->barrier = std::make_shared<Barrier>(
+      deps_.holder, Barrier::Terms{.lapses = lapses_, .connection = job_.connection}, turn);
+  needs_->barrier->Begin(go_on, turn);
 }
 
 void CompoundExecutor::Unlock(const Turn& turn) {
-  if (claim_ != 0) deps_.global_lock.Release(std::exchange(claim_, 0), turn);
+  if (needs_->barrier != nullptr) std::exchange(needs_->barrier, nullptr)->Release(turn);
 }
 
 void CompoundExecutor::OnLockLapsed(const Turn& turn) {
-  if (++lapses_ > kLockLapsesMax) return End(JobResult::Failed({FailureReason::kContended}), turn);
+  if (++lapses_ > Barrier::kLapsesMax)
+    return End(JobResult::Failed({FailureReason::kContended}), turn);
   Unlock(turn);
   Lock(false, turn);
 }
 
-std::shared_ptr<ScriptQueries> CompoundExecutor::NewQueries(const Turn& turn) const {
+std::shared_ptr<ScriptQueries> CompoundExecutor::NewQueries() const {
   auto queries = std::make_shared<ScriptQueries>();
   queries->cluster_face = job_.caller != nullptr && job_.caller->cluster_face;
-  queries->lacks_lock = (turn.view->is_alone() || turn.view->peer_version() >= kVersionOfHolds) &&
-                        !Sabotaged(deps_.settings.rules.lock_to_flush);
+  queries->lacks_lock = !Sabotaged(deps_.settings.rules.lock_to_flush);
   return queries;
 }
 
@@ -198,7 +203,7 @@ void CompoundExecutor::Discover(const Turn& turn) {
   if (job_.commands->is_segment) return End(JobResult::Failed({FailureReason::kRejected}), turn);
   const bool checks_own = std::exchange(has_discovered_, true) && !turn.view->is_alone();
   const std::shared_ptr<ScriptQueries> queries =
-      needs_->queries != nullptr ? needs_->queries : NewQueries(turn);
+      needs_->queries != nullptr ? needs_->queries : NewQueries();
   const auto go_on = [self = shared_from_this(), queries](JobResult&& result,
                                                           const std::vector<MissingInputs>& wants,
                                                           const Turn& then) {

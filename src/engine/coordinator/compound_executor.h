@@ -8,8 +8,8 @@
 // keys that were too many for the primary to find. If it keeps missing keys, dry runs find the rest
 // (coordinator/key_discovery.h).
 //
-// A script that flushes or swaps gets the global lock (loop/global_lock.h), and keeps it to its
-// end.
+// A script that flushes or swaps runs under a barrier (hold/barrier.h), so that no key appears
+// between its listing and its commit.
 //
 // Owned by its pending callbacks, on one loop.
 #ifndef KINDRED_COORDINATOR_COMPOUND_EXECUTOR_H_
@@ -33,8 +33,8 @@
 namespace kindred {
 
 class DotClock;
-class GlobalLock;
 class GroupQueue;
+class Holder;
 class JobIds;
 class Router;
 class Scripts;
@@ -50,7 +50,7 @@ class CompoundExecutor : public std::enable_shared_from_this<CompoundExecutor> {
     GroupQueue& transactions;
     JobIds& ids;
     Router& router;
-    GlobalLock& global_lock;
+    Holder& holder;
     const LockedRun::Deps& locked_run;
     const QueryRun::Deps& query_run;
     const KeyDiscovery::Deps& key_discovery;
@@ -72,7 +72,7 @@ class CompoundExecutor : public std::enable_shared_from_this<CompoundExecutor> {
   bool HasOneVnode(const Turn& turn) const;
   Job Attempt();
   void OnRan(JobResult&& result, const Turn& turn);
-  std::shared_ptr<ScriptQueries> NewQueries(const Turn& turn) const;
+  std::shared_ptr<ScriptQueries> NewQueries() const;
   void AnswerQueries(bool discovers, const Turn& turn);
   void Lock(bool discovers, const Turn& turn);
   void Unlock(const Turn& turn);
@@ -90,8 +90,7 @@ class CompoundExecutor : public std::enable_shared_from_this<CompoundExecutor> {
   std::function<bool()> is_abandoned_;
   const std::shared_ptr<ScriptNeeds> needs_ = std::make_shared<ScriptNeeds>();
   uint32_t runs_ = 0;    // that had missing inputs
-  uint64_t claim_ = 0;   // the id of its claim to the global lock, or 0
-  uint32_t lapses_ = 0;  // of that lock
+  uint32_t lapses_ = 0;  // of its barriers
   bool has_discovered_ = false;
   bool has_wanted_time_ = false;
 };

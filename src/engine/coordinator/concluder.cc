@@ -204,10 +204,12 @@ void Concluder::TickDoubts(const Turn& turn) {
 void Concluder::NoteParts(const std::vector<UndecidedGroup>& kept, const Turn& turn) {
   const uint64_t decide_ms = deps_.settings.decide_ms;
   uint64_t from_ms = std::max(turn.time_ms, decide_ms) - decide_ms;
-  for (const UndecidedGroup& group : kept) {
-    const auto decision = SplitRecordKey(group->decision);
+  const auto keep = [&from_ms](const std::string& record_key) {
+    const auto decision = SplitRecordKey(record_key);
     if (decision.has_value()) from_ms = std::min(from_ms, DecideUntilMs(decision->key));
-  }
+  };
+  for (const UndecidedGroup& group : kept) keep(group->decision);
+  for (const Holds::Hold& hold : deps_.holds.All()) keep(hold.ask.decision);
   deps_.decisions.TellPartsFrom(turn.loop, from_ms);
 }
 

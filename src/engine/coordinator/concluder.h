@@ -19,6 +19,7 @@
 #include "loop/waits.h"
 #include "primary/primaries.h"
 #include "replica/undecided_groups.h"
+#include "request/holds.h"
 #include "request/settings.h"
 #include "request/turn.h"
 #include "routing/key_reader.h"
@@ -36,6 +37,7 @@ class Concluder {
     Stripes& stripes;
     Primaries& primaries;
     Decisions& decisions;
+    const Holds& holds;
     RecordLoader& loader;
     Waits& waits;
     Router& router;

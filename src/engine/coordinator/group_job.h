@@ -3,7 +3,6 @@
 #ifndef KINDRED_COORDINATOR_GROUP_JOB_H_
 #define KINDRED_COORDINATOR_GROUP_JOB_H_
 
-#include <atomic>
 #include <cstddef>
 #include <functional>
 #include <memory>
@@ -22,6 +21,8 @@
 
 namespace kindred {
 
+class Barrier;
+
 struct ScriptNeeds {
   absl::btree_set<MissingInputs::Key> keys;  // that the commands have not declared
   size_t key_bytes = 0;
@@ -33,8 +34,7 @@ struct ScriptNeeds {
   bool is_full = false;                    // the primary of a key that they write is at maxmemory
   bool fits_full_disk = false;             // their last run does (primary/full_disk.h)
   RunChoices choices;
-  // Null unless they have the global lock: see GlobalLock::HeldUntil.
-  std::shared_ptr<const std::atomic<uint64_t>> locked_until_ms;
+  std::shared_ptr<Barrier> barrier;  // under which they flush or swap, on its loop; or null
 
   void AddKeys(std::span<const MissingInputs::Key> more);
   void DropKey(const MissingInputs::Key& key);

@@ -1,8 +1,8 @@
-// The commands over many keys: SCAN, KEYS, RANDOMKEY, DBSIZE, FLUSHDB and FLUSHALL, for the whole
-// cluster; and this node's part in those of other nodes.
+// The commands that read many keys: SCAN, KEYS, RANDOMKEY and DBSIZE, for the whole cluster; and
+// this node's part in those of other nodes.
 //
-// Each runs in steps. A step sends a request to some nodes, which may include this one, and waits
-// for all answers. If a link breaks, the step restarts with the remaining nodes.
+// Each runs in steps. A step is a round (loop/rounds.h) that needs all answers. If a node is
+// missing, the step restarts with the remaining ones.
 //
 // A scan reads each range of slots at a majority of its replicas and merges what they tell, so that
 // a replica that has missed something hides no key and revives none. Its cursor is a place,
@@ -11,15 +11,11 @@
 // covers as a whole are read from this node's copy alone. A key whose copies may not be committed
 // is read as by GET.
 //
-// A flush raises a database's watermark, which deletes all versions up to that timestamp. Its
-// rounds suspend the leases, hold the databases, and install the watermark, which ends the hold.
-// docs/internals/flushes.md has the rules. If clients watch absent keys, the rounds also find out
-// since when no replica has missed a write.
-//
 // Owned by its loop's Node.
 #ifndef KINDRED_COORDINATOR_KEYSPACE_H_
 #define KINDRED_COORDINATOR_KEYSPACE_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -31,10 +27,9 @@
 
 #include "base/random.h"
 #include "coordinator/concluder.h"
+#include "loop/rounds.h"
 #include "loop/waits.h"
 #include "message/keyspace_messages.h"
-#include "replica/changes.h"
-#include "replica/leases.h"
 #include "replica/undecided_groups.h"
 #include "request/operation.h"
 #include "request/request.h"
@@ -42,16 +37,13 @@
 #include "state/cache_generations.h"
 #include "state/disk_health.h"
 #include "state/dot_clock.h"
-#include "state/event_feed.h"
 #include "state/flush_watermarks.h"
 #include "state/stripes.h"
-#include "state/timeout_extension.h"
 #include "store/store.h"
 
 namespace kindred {
 
 class OwnCopy;
-class Primaries;
 
 class Keyspace {
  public:
@@ -62,35 +54,27 @@ class Keyspace {
     Stripes& stripes;
     DotClock& clock;
     const DiskHealth& disk;
-    const TimeoutExtension& timeout_extension;
-    Leases& leases;
-    FlushWatermarks& flushes;
-    EventFeed& events;
+    const FlushWatermarks& flushes;
     Waits& waits;
+    Rounds& rounds;
     Concluder& concluder;
     OwnCopy& own_copy;
-    Primaries& primaries;
     KeyReader& reader;
     const CacheGenerations& generations;
-    Changes& changes;
   };
   Keyspace(const Deps& deps, uint64_t seed);
 
   static bool Runs(const CommandRow& row);
-  bool idle() const { return jobs_.empty(); }
+  bool has_clients() const;
 
-  // `then`: gets the reply in the place of a client.
+  // `then`: gets the reply in the place of a client. A scan may be of ScanAsk::kEveryDb, and then
+  // puts the number of its database before each name.
   using Then = std::function<void(std::string reply, const Failure& failure, const Turn& turn)>;
   Submitted Submit(const Request& request, const Turn& turn, Then then = nullptr);
   void Abandon(uint64_t id);
 
   void OnScanAsk(LinkId link, ScanAsk ask, const Turn& turn);
-  void OnScanTell(Peer from, ScanTell tell, const Turn& turn);
   void OnCountAsk(LinkId link, const CountAsk& ask, const Turn& turn);
-  void OnCountTell(Peer from, const CountTell& tell, const Turn& turn);
-  void OnFlush(LinkId link, const Flush& flush, const Turn& turn);
-  void OnFlushed(Peer from, const Flushed& flushed, const Turn& turn);
-  void OnLinkDown(Peer peer, const Turn& turn);
   void OnTick(const Turn& turn);
 
  private:
@@ -106,7 +90,7 @@ class Keyspace {
   };
   // A command that is not answered yet.
   struct Job {
-    enum class What : uint8_t { kScan, kKeys, kRandom, kCount, kFlush };
+    enum class What : uint8_t { kScan, kKeys, kRandom, kCount };
     What what = What::kKeys;
     uint64_t id = 0;
     Then then;
@@ -114,15 +98,13 @@ class Keyspace {
     uint8_t db = 0;
     int protocol = 2;
     bool cluster_face = false;  // only of slots whose first live replica is this node
-    uint64_t step = 0;          // the request id of the current step
-    std::set<Peer> open;        // nodes that have not answered it
+    uint64_t round = 0;         // of the current step
     uint64_t begun_ms = 0;
     uint64_t step_ms = 0;  // the timeout of a step; the whole command has none
-    uint64_t deadline_ms = 0;
-    uint64_t connection = 0;  // see Request
-    uint64_t timeouts = 0;    // of this step
+    uint64_t step_begun_ms = 0;
+    bool has_timed_out = false;  // this step has
+    uint64_t connection = 0;     // see Request
     std::string reply;
-    uint64_t after = 0;  // the sequence that the reply waits for
 
     // Scans. Positions in the ring are record keys.
     std::string pattern = "*";
@@ -152,25 +134,7 @@ class Keyspace {
     std::vector<std::string> unconfirmed;  // keys of the step that are yet to be read,
     size_t reads = 0;                      // and those in flight
 
-    // Counts and flushes.
-    int64_t total = 0;
-    bool has_asked_replicas = false;  // the primaries come next
-    uint16_t dbs = 0;
-    enum class Round : uint8_t { kSuspend, kHold, kInstall };
-    Round round = Round::kSuspend;
-    uint64_t hold = 0;        // its name; 0: a member is of a release without holds
-    std::set<Peer> absent;    // not waited for, so they may not hold
-    uint64_t told_ms = 0;     // when this round was last sent
-    uint32_t times = 0;       // watermarks that the flush has tried
-    uint32_t late_times = 0;  // those that some node's HLC had already passed
-    uint64_t flush_time = 0;  // the last of them
-    std::set<Peer> answered;
-    uint64_t latest = 0;  // the highest HLC among the answers
-    uint64_t latest_of_absent = 0;
-    // When all leases granted before the last answer have expired, on the monotonic clock.
-    uint64_t leases_end_us = 0;
-    bool has_watches = false;  // see Flushed, for both
-    uint32_t quiet_ms = 0;
+    bool has_asked_replicas = false;  // of a count: the primaries come next
 
     std::vector<bool> extra_vnodes;  // see Request
     bool IsExtra(uint32_t vnode) const {
@@ -208,49 +172,36 @@ class Keyspace {
     std::vector<UndecidedGroup> groups = {};  // also those of earlier primaries
     std::shared_ptr<std::set<std::string>> uncommitted = std::make_shared<std::set<std::string>>();
   };
-  static constexpr LinkId kOwnJob = 0;  // stands for this node, in place of a peer's link
 
-  uint64_t NewNumber() { return ++last_number_ | (1ull << 63); }  // apart from the coordinator's
   void Next(Job& job, const Turn& turn);
   void Begin(Job& job, const Turn& turn);
-  Job* TakeAnswer(Peer from, uint64_t step);
-  template <typename Act>
-  void ForJobs(const Act& act);
+  void BeginLater(const Job& job);
+  uint64_t DeadlineOf(const Job& job) const;
+  // `go_on` follows when all of the round's peers have answered.
+  template <typename Answer>
+  void Step(Job& job, Round<Answer> round,
+            void (Keyspace::*go_on)(Job&, std::map<Peer, Answer>&&, const Turn&), const Turn& turn);
+  RoundTerms TermsOf(Job& job, std::set<Peer> peers, const Turn& turn) const;
+  void OnMissing(Job& job, const Turn& turn);
   void Finish(Job& job, const Turn& turn);
   void Refuse(Job& job, const Failure& failure, const Turn& turn);
-  void OnDeadline(Job& job, const Turn& turn);
   void Fail(Job& job, const Turn& turn);
   // --- counts (keyspace_count.cc)
   void Count(Job& job, const Turn& turn);
-  void TickCounts(const Turn& turn);
+  void OnCounts(Job& job, std::map<Peer, CountTell>&& counts, const Turn& turn);
   void FindOutcomes(AskedCount& asked, const Turn& turn);
   void CountOrWait(AskedCount asked, const Turn& turn);
-  // --- flushes (keyspace.cc)
-  void StartFlush(Job& job, const Turn& turn);
-  void TellFlush(Job& job, const Turn& turn);
-  static Flush FlushOf(const Job& job, const ClusterView& view);
-  void SendFlush(const Flush& flush, const std::set<Peer>& to, const Turn& turn) const;
-  void EndHold(const Job& job, const Turn& turn);
-  uint64_t HoldMs(const Turn& turn) const;
-  uint64_t BeginHold(const Flush& flush, const Turn& turn);
-  bool HasGroupAcross(uint16_t dbs);
-  bool AreWritesOver(uint64_t clock);
-  void WhenDrained(const std::function<bool()>& is_drained, uint64_t until_ms,
-                   const Waits::Then& then, const Turn& turn);
-  void GoOnWithHold(Job& job, const Turn& turn);
-  void GoOnWithInstall(Job& job, const Turn& turn);
-  uint64_t FlushTime(const Job& job, const Turn& turn);
-  void GoOnWithFlush(Job& job, const Turn& turn);
   // --- scans (keyspace_scan.cc)
   bool ReadArguments(const Request& request, Job* job);
   void Scan(Job& job, const Turn& turn);
   bool PickLeasedRange(Job& job, const Turn& turn) const;
   static bool PickRange(Job& job, const Turn& turn);
   PendingPage PageOf(const AskedPage& asked, Page read, const Turn& turn) const;
-  // A page of our own store: for a job of ours, or for a peer that asked.
   void OnScanned(const AskedPage& asked, Page read, const Turn& turn);
   void SendPage(LinkId link, PendingPage page, const Turn& turn);
-  bool IsListed(const Job& job, Record record, const Turn& turn) const;
+  void OnPages(Job& job, std::map<Peer, ScanTell>&& pages, const Turn& turn);
+  void MergePage(Job& job, Peer from, ScanTell&& tell, const Turn& turn) const;
+  bool IsListed(const Job& job, std::string_view key, Record record, const Turn& turn) const;
   bool IsCommitted(const Job& job, std::string_view key, const Copies& copies,
                    const Turn& turn) const;
   bool IsCertain(const Job& job, std::string_view key, const Copies& copies,
@@ -263,10 +214,26 @@ class Keyspace {
 
   const Deps deps_;
   Random random_;
-  uint64_t last_number_ = 0;
   std::map<uint64_t, Job> jobs_;
   std::vector<AskedCount> asked_counts_;
 };
+
+template <typename Answer>
+void Keyspace::Step(Job& job, Round<Answer> round,
+                    void (Keyspace::*go_on)(Job&, std::map<Peer, Answer>&&, const Turn&),
+                    const Turn& turn) {
+  const auto is_linked = [&turn](Peer peer) { return turn.view->link_up(peer); };
+  if (!std::ranges::all_of(round.terms.peers, is_linked)) return BeginLater(job);
+  round.terms = TermsOf(job, std::move(round.terms.peers), turn);
+  round.is_enough = [this, late_ms = round.terms.patience_ms](const auto& tally, const Turn& then) {
+    return !tally.missing.empty() || (then.now_ms >= late_ms && deps_.disk.failed());
+  };
+  round.then = [this, &job, go_on](Tally<Answer>&& tally, const Turn& then) {
+    tally.missing.empty() ? (this->*go_on)(job, std::move(tally.answers), then)
+                          : OnMissing(job, then);
+  };
+  deps_.rounds.Begin(std::move(round), turn);
+}
 
 }  // namespace kindred
 

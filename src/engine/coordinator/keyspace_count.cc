@@ -78,22 +78,23 @@ void Keyspace::Count(Job& job, const Turn& turn) {
         return Fail(job, turn);
       waits = waits || CountsTooEarly(view.PrimaryOf(vnode), view);
     }
-    if (waits) return;
+    if (waits) return BeginLater(job);
   }
-  job.total = 0;
   const bool tells_exact = is_exact && view.peer_version() >= kExactKeyspaceVersion;
   if (!tells_exact || job.cluster_face || view.replicas() == 1) job.has_asked_replicas = true;
   if (job.cluster_face && view.has_left()) (*vnodes)[kSelf].clear();
   if (!job.has_asked_replicas) vnodes = VnodesByOtherReplica(view);
+  Round<CountTell> round{{.peers = {kSelf}}};
   for (auto& [peer, list] : *vnodes) {
     if (peer == kSelf) continue;
     if (job.cluster_face) std::erase_if(list, [&](uint32_t vnode) { return !job.IsExtra(vnode); });
-    if (list.empty()) continue;
-    job.open.insert(peer);
-    turn.out->sends.push_back({peer, turn.loop, CountAsk{job.step, std::move(list), tells_exact}});
+    if (!list.empty()) round.terms.peers.insert(peer);
   }
-  job.open.insert(kSelf);
-  OnCountAsk(kOwnJob, {job.step, (*vnodes)[kSelf], is_exact}, turn);
+  round.question = [of = *std::move(vnodes), is_exact, tells_exact](Peer peer,
+                                                                    uint64_t id) mutable {
+    return CountAsk{id, std::move(of[peer]), peer == kSelf ? is_exact : tells_exact};
+  };
+  Step(job, std::move(round), &Keyspace::OnCounts, turn);
 }
 
 void Keyspace::OnCountAsk(LinkId link, const CountAsk& ask, const Turn& turn) {
@@ -109,7 +110,8 @@ void Keyspace::OnCountAsk(LinkId link, const CountAsk& ask, const Turn& turn) {
   CountOrWait(std::move(asked), turn);
 }
 
-void Keyspace::TickCounts(const Turn& turn) {
+void Keyspace::OnTick(const Turn& turn) {
+  if (asked_counts_.empty()) return;
   const std::set<std::string> awaited = deps_.concluder.AwaitedVerdicts();
   for (AskedCount& asked : std::exchange(asked_counts_, {})) {
     if (asked.ask.is_exact && turn.now_ms >= asked.until_ms) continue;  // Its job has failed.
@@ -159,18 +161,16 @@ void Keyspace::CountOrWait(AskedCount asked, const Turn& turn) {
     tell.by_db.push_back({number.keys, number.with_expiry, static_cast<uint64_t>(number.untimed),
                           number.MeanExpiryMs()});
   }
-  if (asked.link == kOwnJob) return OnCountTell(kSelf, tell, turn);
   turn.out->answers.push_back({asked.link, 0, std::move(tell)});
 }
 
-void Keyspace::OnCountTell(Peer from, const CountTell& tell, const Turn& turn) {
-  Job* job = TakeAnswer(from, tell.id);
-  if (job == nullptr) return;
-  if (job->db < tell.by_db.size()) job->total += tell.by_db[job->db].keys;
-  if (!job->open.empty()) return;
-  if (!std::exchange(job->has_asked_replicas, true)) return Next(*job, turn);
-  job->Reply().Integer(job->total);
-  Finish(*job, turn);
+void Keyspace::OnCounts(Job& job, std::map<Peer, CountTell>&& counts, const Turn& turn) {
+  if (!std::exchange(job.has_asked_replicas, true)) return Next(job, turn);
+  int64_t total = 0;
+  for (const auto& [peer, tell] : counts)
+    total += job.db < tell.by_db.size() ? tell.by_db[job.db].keys : 0;
+  job.Reply().Integer(total);
+  Finish(job, turn);
 }
 
 }  // namespace kindred

@@ -102,6 +102,11 @@ std::string NextOfVnodes(std::string_view vnodes, uint32_t count, std::string_vi
   return PositionOf(CursorAt((vnode * kSlots + count - 1) / count));
 }
 
+bool IsOfDb(std::string_view record_key, uint8_t db) {
+  return db == ScanAsk::kEveryDb ? FlaggedDbOf(record_key) < kDatabases
+                                 : FlaggedDbOf(record_key) == db;
+}
+
 bool TypeFits(Kind kind, std::string_view type) { return type.empty() || IsTypeNamed(kind, type); }
 
 const ReplicaSet& ReplicasToScan(const ClusterView& view, uint32_t vnode, bool is_local) {
@@ -207,7 +212,6 @@ bool Keyspace::PickLeasedRange(Job& job, const Turn& turn) const {
   if (bits.empty() || (end < end_max && end - first < job.vnodes_min)) return false;
   job.need = replicas / 2 + 1;
   job.vnodes = {{kSelf, job.cluster_face ? bits : ""}};
-  job.open = {kSelf};
   job.until = std::min(EndOfVnode(topology, end - 1), job.end);
   return true;
 }
@@ -230,7 +234,6 @@ bool Keyspace::PickRange(Job& job, const Turn& turn) {
   job.need = need_of(replicas);
   PeerList asked = PickReplicas(replicas, job.need, view);
   if (asked.size() < job.need) return false;
-  job.vnodes.clear();
   for (uint32_t count = 0; vnode < vnodes; ++vnode) {
     if (!ours(vnode)) continue;
     const ReplicaSet& its = ReplicasToScan(view, vnode, job.is_local);
@@ -243,7 +246,6 @@ bool Keyspace::PickRange(Job& job, const Turn& turn) {
     for (Peer peer : asked) AddVnode(vnode, vnodes, &job.vnodes[peer]);
   }
   for (auto& [peer, bits] : job.vnodes) {
-    job.open.insert(peer);
     if (!job.cluster_face && job.vnodes.size() == job.need) bits.clear();
   }
   job.until = std::min(end_of(vnode - 1), job.end);
@@ -252,31 +254,33 @@ bool Keyspace::PickRange(Job& job, const Turn& turn) {
 
 void Keyspace::Scan(Job& job, const Turn& turn) {
   job.items.clear();
+  job.vnodes.clear();
   job.is_leased = PickLeasedRange(job, turn);
   if (!job.is_leased && !PickRange(job, turn)) return Fail(job, turn);
   const ReplicaSet& replicas = turn.view->ReplicasOf(VnodeAt(turn.topology(), job.from));
   job.confirms = !(job.is_local && turn.view->has_sites()) && !job.level.IsLocal() &&
                  job.need >= replicas.Majority() && !Sabotaged(deps_.settings.rules.scan_outcomes);
-  if (job.open.empty() && job.what == Job::What::kRandom && !job.wrapped) {
+  if (job.vnodes.empty() && job.what == Job::What::kRandom && !job.wrapped) {
     // It has passed the last slot of this node.
     job.wrapped = true;
     job.from = PositionOf(0);
     return Scan(job, turn);
   }
-  if (job.open.empty()) return FinishScan(job, turn);
+  if (job.vnodes.empty()) return FinishScan(job, turn);
   job.known = job.until;
-  ScanAsk ask{job.step, job.db, job.from, job.until, job.page_entries};
+  ScanAsk ask{0, job.db, job.from, job.until, job.page_entries};
   // A second page costs little here, so the first has hardly more entries than keys are wanted.
   if (job.is_leased && job.what == Job::What::kScan && job.looked_at == 0 && job.pattern == "*")
     ask.entries_max = std::min(ask.entries_max, job.keys_max + job.keys_max / 16 + 2);
-  for (Peer peer : job.open) {
-    ask.vnodes = job.vnodes[peer];
-    if (peer == kSelf) {
-      OnScanAsk(kOwnJob, ask, turn);
-    } else {
-      turn.out->sends.push_back({peer, turn.loop, ask});
-    }
-  }
+  Round<ScanTell> round;
+  for (const auto& [peer, vnodes] : job.vnodes) round.terms.peers.insert(peer);
+  round.question = [&job, ask = std::move(ask)](Peer peer, uint64_t id) {
+    ScanAsk its = ask;
+    its.id = id;
+    its.vnodes = job.vnodes[peer];
+    return its;
+  };
+  Step(job, std::move(round), &Keyspace::OnPages, turn);
 }
 
 // --- reading a page, at a replica
@@ -348,9 +352,8 @@ void Keyspace::PendingPage::AddCommitted(const ScanTell::Item& write) {
 }
 
 void Keyspace::SendPage(LinkId link, PendingPage page, const Turn& turn) {
-  if (link == kOwnJob || turn.view->peer_version() >= kExactKeyspaceVersion)
+  if (link == kOwnLink || turn.view->peer_version() >= kExactKeyspaceVersion)
     page.tell.undecided = static_cast<uint32_t>(page.tell.items.size() - page.stored);
-  if (link == kOwnJob) return OnScanTell(kSelf, std::move(page.tell), turn);
   turn.out->answers.push_back({link, 0, std::move(page.tell)});
 }
 
@@ -373,7 +376,7 @@ Keyspace::PendingPage Keyspace::PageOf(const AskedPage& asked, Page read, const 
   std::vector<ScanTell::Item> in_flight;
   for (Entry& entry : read) {
     if (entry.key >= until) break;
-    if (FlaggedDbOf(entry.key) != ask.db) continue;
+    if (!IsOfDb(entry.key, ask.db)) continue;
     Record record = HeaderOfEntry(entry).outline();
     // A primary logs its write before that is committed, and may undo it. So it is no copy yet.
     const Dot dot = NewestDotOf(record);
@@ -387,8 +390,7 @@ Keyspace::PendingPage Keyspace::PageOf(const AskedPage& asked, Page read, const 
   // An undecided group may be committed already.
   for (const UndecidedGroup& group : asked.undecided) {
     for (const Guarded::Item& item : group->items) {
-      const bool is_in_page =
-          item.key >= ask.from && item.key < until && FlaggedDbOf(item.key) == ask.db;
+      const bool is_in_page = item.key >= ask.from && item.key < until && IsOfDb(item.key, ask.db);
       if (!is_in_page || item.is_marker()) continue;
       Record record = RecordOf(item);
       const bool is_prepared_delete = !group->decision.empty() &&
@@ -403,18 +405,17 @@ Keyspace::PendingPage Keyspace::PageOf(const AskedPage& asked, Page read, const 
 
 // --- merging pages, at the coordinator
 
-void Keyspace::OnScanTell(Peer from, ScanTell tell, const Turn& turn) {
-  Job* job = TakeAnswer(from, tell.id);
-  if (job == nullptr) return;
-  const bool is_exact = job->confirms && turn.view->peer_version() >= kExactKeyspaceVersion;
+void Keyspace::MergePage(Job& job, Peer from, ScanTell&& tell, const Turn& turn) const {
+  const bool is_exact = job.confirms && turn.view->peer_version() >= kExactKeyspaceVersion;
   for (size_t i = 0; i < tell.items.size(); ++i) {
     ScanTell::Item& item = tell.items[i];
     const uint16_t slot = ByteReader(item.key).U16() % kSlots;
-    if (!HasVnode(job->vnodes[from], turn.topology().VnodeOf(slot))) continue;
-    if (job->lists_doubtful && !is_exact && NewestLive(item.record, turn.expiry_ms()) == nullptr)
+    if (!HasVnode(job.vnodes[from], turn.topology().VnodeOf(slot)) || !IsOfDb(item.key, job.db))
       continue;
-    Copies& copies = job->items.try_emplace(job->items.end(), std::move(item.key))->second;
-    if (!job->confirms || i + tell.undecided < tell.items.size()) {
+    if (job.lists_doubtful && !is_exact && NewestLive(item.record, turn.expiry_ms()) == nullptr)
+      continue;
+    Copies& copies = job.items.try_emplace(job.items.end(), std::move(item.key))->second;
+    if (!job.confirms || i + tell.undecided < tell.items.size()) {
       copies.Add(std::move(item.record));
     } else if (item.record.empty()) {
       copies.is_unknown = true;
@@ -422,20 +423,24 @@ void Keyspace::OnScanTell(Peer from, ScanTell tell, const Turn& turn) {
       copies.undecided.push_back(std::move(item.record));
     }
   }
-  if (!tell.next.empty()) job->known = std::min(job->known, tell.next);
-  if (!job->open.empty()) return;
-  for (const auto& [key, copies] : job->items) {
-    if (!job->confirms || key >= job->known) break;
+  if (!tell.next.empty()) job.known = std::min(job.known, tell.next);
+}
+
+void Keyspace::OnPages(Job& job, std::map<Peer, ScanTell>&& pages, const Turn& turn) {
+  for (auto& [peer, page] : pages) MergePage(job, peer, std::move(page), turn);
+  for (const auto& [key, copies] : job.items) {
+    if (!job.confirms || key >= job.known) break;
     const std::string_view name = std::string_view(key).substr(kRecordKeyPrefixBytes);
-    if (!IsCertain(*job, key, copies, turn) && GlobMatch(job->pattern, name))
-      job->unconfirmed.push_back(key);
+    if (!IsCertain(job, key, copies, turn) && GlobMatch(job.pattern, name))
+      job.unconfirmed.push_back(key);
   }
-  Confirm(*job, turn);
+  Confirm(job, turn);
 }
 
 // Whether the scan lists a key with this record, if its name matches.
-bool Keyspace::IsListed(const Job& job, Record record, const Turn& turn) const {
-  const Record rest = DropUpTo(std::move(record), deps_.flushes.flushed(job.db));
+bool Keyspace::IsListed(const Job& job, std::string_view key, Record record,
+                        const Turn& turn) const {
+  const Record rest = DropUpTo(std::move(record), deps_.flushes.flushed(DbOf(key)));
   const Version* newest = NewestLive(rest, turn.expiry_ms());
   return newest != nullptr && TypeFits(newest->kind, job.type);
 }
@@ -445,7 +450,8 @@ bool Keyspace::IsCommitted(const Job& job, std::string_view key, const Copies& c
                            const Turn& turn) const {
   if (copies.count >= job.need && !copies.differ) return true;
   const Version* newest = Newest(copies.merged);
-  if (newest == nullptr || !newest->guarded || newest->dot.time <= deps_.flushes.flushed(job.db) ||
+  if (newest == nullptr || !newest->guarded ||
+      newest->dot.time <= deps_.flushes.flushed(DbOf(key)) ||
       deps_.clock.IsDecided(newest->dot, deps_.store.durable()))
     return true;
   if (!job.is_leased) return false;
@@ -458,7 +464,8 @@ bool Keyspace::IsCommitted(const Job& job, std::string_view key, const Copies& c
 bool Keyspace::IsCertain(const Job& job, std::string_view key, const Copies& copies,
                          const Turn& turn) const {
   const auto changes_nothing = [&](const Record& write) {
-    return IsListed(job, Merge(copies.merged, write), turn) == IsListed(job, copies.merged, turn);
+    return IsListed(job, key, Merge(copies.merged, write), turn) ==
+           IsListed(job, key, copies.merged, turn);
   };
   return !copies.is_unknown && IsCommitted(job, key, copies, turn) &&
          std::ranges::all_of(copies.undecided, changes_nothing);
@@ -549,8 +556,11 @@ std::string Keyspace::TakeKeys(Job& job, const Turn& turn) {
     if (job.keys.size() >= job.keys_max && PlaceOf(key) != PlaceOf(last)) return PlaceOf(key);
     last = key;
     const std::string_view name = std::string_view(key).substr(kRecordKeyPrefixBytes);
-    if (IsListed(job, std::move(copies.merged), turn) && GlobMatch(job.pattern, name))
-      job.key_bytes += job.keys.emplace_back(name).size() + kBulkOverheadBytes;
+    if (!IsListed(job, key, std::move(copies.merged), turn) || !GlobMatch(job.pattern, name))
+      continue;
+    std::string& listed = job.keys.emplace_back(name);
+    if (job.db == ScanAsk::kEveryDb) listed.insert(0, 1, static_cast<char>(DbOf(key)));
+    job.key_bytes += listed.size() + kBulkOverheadBytes;
   }
   return job.known;
 }

@@ -44,7 +44,7 @@ void QueryRun::Run(const Turn& turn) {
 
 void QueryRun::Step(const Turn& turn) {
   if (range_.examine > 0) return ReadPage(turn);
-  queries_->open_ranges.empty() ? RunCommand(turn) : BeginRange();
+  queries_->open_ranges.empty() ? RunCommand(turn) : BeginRange(turn);
 }
 
 void QueryRun::Ask(Args args, uint8_t db, OnReply on_reply, const Turn& turn) {
@@ -54,7 +54,7 @@ void QueryRun::Ask(Args args, uint8_t db, OnReply on_reply, const Turn& turn) {
                         .consistency = &consistency_,
                         .cluster_face = queries_->cluster_face,
                         .deadline_ms = turn.DeadlineMs(turn.timeout_ms),
-                        .lists_doubtful = queries_->rewritten_dbs.contains(db)};
+                        .lists_doubtful = lists_doubtful_};
   const auto hear = [self = shared_from_this(), on_reply](
                         const std::string& bytes, const Failure& failure, const Turn& then) {
     ReplyNode reply;
@@ -80,19 +80,26 @@ uint64_t QueryRun::KeysToExamine(const ScriptQueries::Range& range) const {
   return std::max({range.examine, is_one_page ? 0 : kListingStepMin, 3 * listing.examined()});
 }
 
-void QueryRun::BeginRange() {
+void QueryRun::BeginRange(const Turn& turn) {
   range_ = *queries_->open_ranges.begin();
   range_.examine = KeysToExamine(range_);
   listings_.clear();
   listings_by_pattern_ = {};
-  std::erase_if(queries_->open_ranges, [this](const ScriptQueries::Range& range) {
-    if (range.from != range_.from || range.filter.db != range_.filter.db ||
-        range.filter.type != range_.filter.type || KeysToExamine(range) != range_.examine)
+  const uint8_t first_db = range_.filter.db;
+  lists_doubtful_ = queries_->rewritten_dbs.contains(first_db);
+  const bool joins_dbs = lists_doubtful_ && (turn.view->is_alone() ||
+                                             turn.view->peer_version() >= kExactKeyspaceVersion);
+  std::erase_if(queries_->open_ranges, [&](const ScriptQueries::Range& range) {
+    const uint8_t db = range.filter.db;
+    const bool fits_db = db == first_db || (joins_dbs && queries_->rewritten_dbs.contains(db));
+    if (range.from != range_.from || !fits_db || range.filter.type != range_.filter.type ||
+        KeysToExamine(range) != range_.examine)
       return false;
+    if (db != first_db) range_.filter.db = ScanAsk::kEveryDb;
     auto& [filter, listing] = *queries_->listings.find(range.filter);
     // The ranges of one listing are neighbours.
     if (listings_.empty() || listings_.back() != &listing)
-      listings_by_pattern_.Add(filter.pattern, listings_.emplace_back(&listing));
+      listings_by_pattern_.Add(filter.pattern, {db, listings_.emplace_back(&listing)});
     return true;
   });
   if (listings_.size() > 1)
@@ -115,8 +122,12 @@ void QueryRun::ReadPage(const Turn& turn) {
 
 void QueryRun::OnPage(const ReplyNode& page, std::string_view, const Turn& turn) {
   for (const ReplyNode& key : page.items.at(1).items) {
-    listings_by_pattern_.ForEachMatch(key.text, [&](KeyListing* listing) {
-      listing->AddKey(CursorOfKey(turn.topology(), key.text), key.text);
+    const bool has_db = range_.filter.db == ScanAsk::kEveryDb;
+    const uint8_t db = has_db ? static_cast<uint8_t>(key.text.front()) : range_.filter.db;
+    const std::string_view name = std::string_view(key.text).substr(has_db ? 1 : 0);
+    listings_by_pattern_.ForEachMatch(name, [&](const auto& each) {
+      if (each.first == db)
+        each.second->AddKey(CursorOfKey(turn.topology(), name), std::string(name));
     });
   }
   const auto next = static_cast<uint64_t>(ParseInt64(page.items.at(0).text).value_or(0));

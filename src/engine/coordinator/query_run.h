@@ -3,7 +3,7 @@
 //
 // A listing grows fourfold each time that a script reaches its end. So one SCAN in a script reads
 // little of a large keyspace, and a loop over all of it needs few runs. Ranges that differ only in
-// their pattern are read together.
+// their pattern or their database are read together.
 //
 // Owned by its pending callbacks, on one loop.
 #ifndef KINDRED_COORDINATOR_QUERY_RUN_H_
@@ -14,6 +14,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "request/job.h"
@@ -52,7 +53,7 @@ class QueryRun : public std::enable_shared_from_this<QueryRun> {
   void Ask(Args args, uint8_t db, OnReply on_reply, const Turn& turn);
   // 0: an earlier query of the same run has covered it.
   uint64_t KeysToExamine(const ScriptQueries::Range& range) const;
-  void BeginRange();
+  void BeginRange(const Turn& turn);
   uint64_t PageKeys() const;
   void ReadPage(const Turn& turn);
   void OnPage(const ReplyNode& page, std::string_view bytes, const Turn& turn);
@@ -67,9 +68,10 @@ class QueryRun : public std::enable_shared_from_this<QueryRun> {
   // What is left of the one being read. Its pattern covers those of all its listings.
   ScriptQueries::Range range_{.filter = {}, .examine = 0};
   std::vector<KeyListing*> listings_;
-  PatternIndex<KeyListing*> listings_by_pattern_;
-  bool waits_ = false;        // for a reply
-  bool is_stepping_ = false;  // Run is on the stack
+  PatternIndex<std::pair<uint8_t, KeyListing*>> listings_by_pattern_;  // with their databases
+  bool lists_doubtful_ = false;                                        // see Request
+  bool waits_ = false;                                                 // for a reply
+  bool is_stepping_ = false;                                           // Run is on the stack
   JobResult result_;
 };
 

@@ -421,8 +421,8 @@ void TransactionRun::OnComputed(const Turn& turn) {
   });
   for (const size_t key : not_overwritten) reads_.Forget(key);
   if (!not_overwritten.empty()) return Read(turn);
-  if (!computation_->was_killed() && DismissUnlocked(turn)) return Restart(turn);
-  computation_->writes() ? Prepare(turn) : Validate(turn);
+  if (computation_->writes()) return Prepare(turn);
+  computation_->was_killed() ? Validate(turn) : CommitBarrier(&TransactionRun::Validate, turn);
 }
 
 // A job that is by itself and misses keys for the first time may find others waiting for them, so
@@ -519,7 +519,7 @@ void TransactionRun::Prepare(const Turn& turn) {
   if (is_extended && reads_.size() > kNarrowKeysMax)
     late_ms_ = std::max(late_ms_, kExtendedTimeouts * turn.timeout_ms);
   const auto needs_decision = [this](const Job& each) {
-    if (each.needs->locked_until_ms != nullptr) return true;
+    if (each.needs->barrier != nullptr) return true;
     const Commands::Command* const single = each.commands->single();
     return single != nullptr && IsDecidedPop(*single->row, deps_.settings.rules);
   };
@@ -557,9 +557,15 @@ void TransactionRun::OnPrepareVotes(Votes&& votes, const Turn& turn) {
     return Ask(Part::Step::kPrepare, std::move(unleased), &TransactionRun::OnPrepareVotes, turn);
   // Within one database, the primaries see to it that all shares are on the same side of a flush.
   if (MeetsFlush() && !std::has_single_bit(Dbs())) return RestartAfterFlush(turn);
+  CommitBarrier(&TransactionRun::Decide, turn);
+}
+
+// --- decide
+
+void TransactionRun::Decide(const Turn& turn) {
   // Renew the deadline, because a timeout from here on leaves the outcome unknown.
   ExtendDeadline(&terms_.deadline_ms, turn);
-  if (Dismiss(IsAbandoned, NoWaitAbort(), turn) || DismissUnlocked(turn)) return Restart(turn);
+  if (Dismiss(IsAbandoned, NoWaitAbort(), turn)) return Restart(turn);
   const auto hear = [self = shared_from_this()](CommitRecord::Result result, const Turn& then) {
     self->OnDecided(result, then);
   };
@@ -570,8 +576,6 @@ void TransactionRun::OnPrepareVotes(Votes&& votes, const Turn& turn) {
   Enter(Phase::kDeciding, {Phase::kPreparing});
   decision_.Commit(reads_.keys().record_keys(), terms_, hear, turn);
 }
-
-// --- decide
 
 void TransactionRun::OnDecided(CommitRecord::Result result, const Turn& turn) {
   CHECK(phase_ == Phase::kDeciding);
@@ -625,16 +629,16 @@ void TransactionRun::Finish(const Turn& turn) {
   CHECK(phase_ == Phase::kValidating || !decision_.is_open());
   Enter(Phase::kEnded, {Phase::kValidating, Phase::kPreparing, Phase::kCommitted});
   ReleaseReadKeys(turn);
-  const auto answer = [this, self = shared_from_this()](uint64_t after, const Turn& then) {
+  const auto answer = [this, self = shared_from_this()](const Turn& then) {
     for (size_t i = 0; i < jobs_.size(); ++i) {
-      JobResult result = computation_->End(i, std::max(after, after_), then);
+      JobResult result = computation_->End(i, after_, then);
       TellNotifications(deps_.channels, computation_->events(i), then.topology().databases(),
                         jobs_[i].client_loop, then.out, deps_.events.DeliveryIn(*then.view));
       jobs_[i].then(std::move(result), then);
     }
   };
   ExtendDeadline(&terms_.deadline_ms, turn);
-  deps_.router.site_barrier().Await(attempt_.prepared, terms_.deadline_ms, answer, turn);
+  AwaitSite(deps_.router.rounds(), attempt_.prepared, terms_.deadline_ms, answer, turn);
 }
 
 // A read-only transaction has prepared nothing, so for its participants an abort only unlocks.
@@ -664,26 +668,6 @@ void TransactionRun::AbortAttempt(const Turn& turn) {
   decision_.AnnounceAbort(reads_.keys().record_keys(), turn);
 }
 
-uint16_t TransactionRun::Dbs() const {
-  uint16_t dbs = 0;
-  for (const std::string& key : reads_.keys().record_keys()) dbs |= BitOfDb(DbOf(key));
-  return dbs;
-}
-
-bool TransactionRun::MeetsFlush() const {
-  const uint16_t dbs = deps_.flushes.HeldOrFlushedSince(flushes_);
-  return dbs != 0 && (dbs & Dbs()) != 0 && !Sabotaged(deps_.settings.rules.flush_reads);
-}
-
-bool TransactionRun::DismissUnlocked(const Turn& turn) {
-  const auto is_unlocked = [&](const Job& job) {
-    const auto& until_ms = job.needs->locked_until_ms;
-    return until_ms != nullptr && until_ms->load() <= turn.arrived_ms &&
-           !Sabotaged(deps_.settings.rules.check_lock);
-  };
-  return Dismiss(is_unlocked, NoWaitAbort(), turn);
-}
-
 // Reads cost next to nothing by themselves, so only writes make up for the locks.
 bool TransactionRun::DismissNoWait(const Turn& turn) {
   const auto writes = [](const auto& command) { return (command.row->flags & kFlagReadonly) == 0; };
@@ -691,21 +675,6 @@ bool TransactionRun::DismissNoWait(const Turn& turn) {
   for (const Job& job : jobs_) count += std::ranges::count_if(job.commands->list, writes);
   const bool locks_pay = 2 * count >= reads_.size() && deps_.contended.AreFew(turn.now_ms);
   return !locks_pay && Dismiss(IsNoWait, NoWaitAbort(), turn);
-}
-
-// This is no contention, so its keys need no locks.
-void TransactionRun::RestartAfterFlush(const Turn& turn) {
-  AbortAttempt(turn);
-  if ((deps_.flushes.holds().dbs() & Dbs()) != 0) {
-    return deps_.waits.UntilTick(
-        [self = shared_from_this()](const Turn& then) { self->RestartAfterFlush(then); });
-  }
-  flushes_ = deps_.flushes.count();
-  for (size_t key = 0; key < reads_.size(); ++key) {
-    if (!reads_.is_blind(key)) reads_.Forget(key);
-  }
-  ExtendDeadline(&terms_.deadline_ms, turn);
-  Restart(turn);
 }
 
 void TransactionRun::OnConflict(std::span<const size_t> keys, const Turn& turn) {

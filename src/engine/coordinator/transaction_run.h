@@ -136,6 +136,7 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
   void OnPrepareVotes(Votes&& votes, const Turn& turn);
 
   // --- decide
+  void Decide(const Turn& turn);
   void OnDecided(CommitRecord::Result result, const Turn& turn);
   void AnnounceCommit(const Turn& turn);
 
@@ -153,8 +154,8 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
   uint16_t Dbs() const;  // of its keys, as a bit set
   // Whether one of them was flushed since it began to read, or is about to be.
   bool MeetsFlush() const;
-  // Ends a job whose global lock may have lapsed: its listings may lack keys. False: it goes on.
-  bool DismissUnlocked(const Turn& turn);
+  // `next` follows unless the holds of the script's barrier have lapsed.
+  void CommitBarrier(void (TransactionRun::*next)(const Turn&), const Turn& turn);
   // Ends wide segments, unless it pays to lock the contended keys. False: all jobs go on.
   bool DismissNoWait(const Turn& turn);
   void RestartAfterFlush(const Turn& turn);
@@ -206,7 +207,7 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
     uint32_t discoveries = 0;
     std::vector<MissingInputs::Key> found;
     std::vector<size_t> leased;  // keys that are only read, and have no share
-    std::vector<SiteBarrier::Group> prepared;
+    std::vector<SiteGroup> prepared;
     size_t prepared_keys = 0;
     std::vector<bool> needs_room;       // by key, if it gets data
     std::vector<bool> takes_disk_room;  // likewise

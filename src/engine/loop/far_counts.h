@@ -9,13 +9,10 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <set>
 #include <vector>
 
-#include "message/keyspace_messages.h"
-#include "request/operation.h"
+#include "loop/rounds.h"
 #include "state/info_counters.h"
-#include "store/counts.h"
 
 namespace kindred {
 
@@ -24,19 +21,17 @@ std::optional<std::map<Peer, std::vector<uint32_t>>> VnodesByCounter(const Clust
 
 class FarCounts {
  public:
-  explicit FarCounts(InfoCounters& counters);
+  // Both outlive it.
+  FarCounts(InfoCounters& counters, Rounds& rounds) : counters_(counters), rounds_(rounds) {}
 
-  // Starts a round of requests every few seconds, and discards an unfinished one.
+  // Begins a round every few seconds.
   void OnSecond(const Turn& turn);
-  // The last answer of a round updates the counters.
-  void OnCountTell(Peer from, const CountTell& tell);
 
  private:
   InfoCounters& counters_;
+  Rounds& rounds_;
   uint64_t next_ms_ = 0;
-  uint64_t round_ = 0;  // the id of the requests; those of Keyspace have the top bit set
-  std::set<Peer> open_;
-  std::vector<Counts::Number> by_db_;
+  uint64_t round_ = 0;
 };
 
 }  // namespace kindred

@@ -13,14 +13,13 @@
 #include <array>
 #include <cstdint>
 #include <functional>
-#include <map>
-#include <set>
 #include <span>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "cache/key_uses.h"
+#include "loop/rounds.h"
 #include "message/keyspace_messages.h"
 #include "request/request.h"
 #include "request/turn.h"
@@ -31,8 +30,8 @@ class UseTracker {
  public:
   using Then = std::function<void(std::vector<KeyUsage> by_key, const Turn&)>;
 
-  // `uses` outlives it.
-  explicit UseTracker(KeyUses& uses) : uses_(uses) {}
+  // Both outlive it.
+  UseTracker(KeyUses& uses, Rounds& rounds) : uses_(uses), rounds_(rounds) {}
 
   // Other loops and nodes see these uses after the next Flush.
   void Count(const Request::Command& command, KeyRange keys, const Turn& turn);
@@ -45,26 +44,14 @@ class UseTracker {
   void Poll(std::vector<std::string> record_keys, uint64_t wait_ms, Then then, const Turn& turn);
 
   void OnUseAsk(LinkId link, const UseAsk& ask, const Turn& turn);
-  void OnUseTell(Peer from, const UseTell& tell, const Turn& turn);
-  void OnTick(const Turn& turn);
 
  private:
-  struct OpenPoll {
-    UseAsk ask;  // without its keys
-    std::vector<KeyUsage> usages;
-    std::set<Peer> awaited;
-    uint64_t deadline_ms = 0;
-    Then then;
-  };
-
   std::vector<KeyUsage> Find(std::span<const std::string> record_keys);
-  void End(uint64_t id, const Turn& turn);
 
   KeyUses& uses_;
+  Rounds& rounds_;
   std::array<uint32_t, 32> hashes_{};
   size_t pending_ = 0;  // of those
-  uint64_t last_id_ = 0;
-  std::map<uint64_t, OpenPoll> polls_;
 };
 
 }  // namespace kindred

@@ -162,7 +162,7 @@ void Evictor::OnVictimsFound(const Turn& turn) {
 bool Evictor::Go(const Turn& turn) {
   const bool may = settings_.by != By::kNothing && may_evict_ > 0 && going_.size() < kGoingMax &&
                    !deps_.disk.failed() && !turn.view->IsFilling(kSelf) && stale_since_ms_ == 0 &&
-                   !turn.is_expiry_suspended;
+                   !turn.is_expiry_suspended && !turn.are_clients_paused;
   const uint64_t wanted = may ? Wanted(turn) : 0;
   if (wanted == 0) return false;
   const size_t count = std::min(wanted / victims_.mean_bytes() + 1, may_evict_);

@@ -52,6 +52,7 @@ class Evictor {
   Evictor(const Deps& deps, uint64_t seed);
 
   void OnTick(const Turn& turn);
+  bool idle() const { return going_.empty(); }
 
  private:
   using By = EvictionSettings::By;

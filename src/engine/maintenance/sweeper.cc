@@ -67,6 +67,7 @@ Sweeper::Sweeper(const Deps& deps)
 // would spread to the primary, and nobody would tell of it.
 bool Sweeper::Pauses(const Turn& turn) const {
   const ClusterView& view = *turn.view;
+  if (turn.are_clients_paused) return true;
   if (deps_.cluster.stands_down() && deps_.events.DeliveryIn(view) != nullptr) return true;
   const auto is_stranger = [&](Peer peer) {
     return peer != kSelf && (!view.link_up(peer) || deps_.channels.LifeOf(peer) == 0);
@@ -293,6 +294,10 @@ Sweeper::Burial Sweeper::Sweep(const Entry& expired, const Source& source, const
 Sweeper::Burial Sweeper::BuryHere(const Entry& expired, const Source& source, const Turn& turn) {
   const auto fields = SplitExpiryKey(expired.key);
   if (!fields.has_value()) return Burial::kDone;
+  if (turn.are_clients_paused) {
+    left_ms_ = std::min(left_ms_, fields->expires_ms);
+    return Burial::kDone;
+  }
   const std::string key(fields->record_key);
   Stripe& stripe = deps_.stripes.OfVnode(turn.view->VnodeOfRecordKey(key));
   std::lock_guard lock(stripe.mutex());

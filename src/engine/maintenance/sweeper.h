@@ -78,6 +78,8 @@ class Sweeper {
   explicit Sweeper(const Deps& deps);
 
   void OnTick(const Turn& turn);
+  // It has no command in flight.
+  bool idle() const { return open_ == 0 && trimming_.empty(); }
 
  private:
   // Where an expiry entry comes from.

@@ -1,6 +1,7 @@
 // Buffers requests from peers that are in a later epoch than this node. Nodes install an epoch at
 // different moments, and each uses it at once. Its requests wait here until this node has that
-// epoch too, instead of being dropped.
+// epoch too, instead of being dropped. Those of fenced members wait likewise, with the number of
+// changes of the holds as their "epoch".
 //
 // Plain state; each Node has its own.
 #ifndef KINDRED_NODE_EARLY_MESSAGES_H_

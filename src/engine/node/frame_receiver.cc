@@ -150,7 +150,7 @@ void FrameReceiver::GuardOne(Stripe& stripe, const Entry& entry, const Turn& tur
   const bool expires = IsExpiry(write.items.front(), record->record, turn.time_ms);
   const Rules& rules = deps_.rules;
   const bool is_held = !std::ranges::all_of(write.items, [this](const Guarded::Item& item) {
-    return deps_.flushes.holds().Admit(from_, DbOf(item.key), item.dot.time);
+    return deps_.holds.Admit(from_, DbOf(item.key), item.dot.time);
   });
   GuardResult result =
       Guard(stripe, held->entries(), entry.vnode, std::move(write), deps_.clock.last(),

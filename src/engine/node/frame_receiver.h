@@ -46,6 +46,7 @@ class FrameReceiver {
     const ClusterState& cluster;
     const DiskHealth& disk;
     FlushWatermarks& flushes;
+    Holds& holds;
     Changes& changes;
     CacheGenerations& generations;
     LeaseKeeper& lease_keeper;

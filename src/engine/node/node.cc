@@ -33,6 +33,26 @@ uint64_t TimeMs(const DotClock& clock, uint64_t now_ms) {
   return clock.knows_time() ? time_ms : std::min(time_ms, MsOfTime(clock.last()));
 }
 
+void AskForReports(Rounds& rounds, std::string question, std::optional<Peer> only,
+                   uint64_t deadline_ms, Node::OnReports then, const Turn& turn) {
+  Round<ReportTell> round{{OtherMembers(*turn.view), deadline_ms},
+                          Asking(ReportAsk{0, std::move(question)})};
+  if (only.has_value()) round.terms = {{*only}, deadline_ms, deadline_ms};
+  round.then = [then = std::move(then)](Tally<ReportTell>&& tally, const Turn& later) {
+    std::map<Peer, std::string> texts;
+    for (auto& [peer, tell] : tally.answers) texts[peer] = std::move(tell.text);
+    then(texts, later);
+  };
+  rounds.Begin(std::move(round), turn);
+}
+
+template <typename M, typename... Ms>
+concept OneOf = (std::is_same_v<M, Ms> || ...);
+template <typename M>
+concept AnswerOfRound =
+    OneOf<M, ScanTell, CountTell, Flushed, HoldTell, UseTell, ScriptNewsHeard, ReportTell,
+          SnapshotTell, SearchTell, Frozen, Installed, CleanTell, GiveUpTell>;
+
 }  // namespace
 
 void Node::OnSecond(uint64_t now_ms) {
@@ -57,7 +77,9 @@ Turn Node::TurnAt(uint64_t now_ms) {
           .out = &outbox_,
           .loop = loop_,
           .timeout_ms = timeout_ms_,
-          .is_expiry_suspended = shared_.roster().suspends_expiry()};
+          .is_expiry_suspended = shared_.roster().suspends_expiry(),
+          .are_clients_paused = shared_.holds().IsPaused(now_ms) &&
+                                !Sabotaged(shared_.settings().rules.pause_removals)};
 }
 
 Submitted Node::Submit(Request request, std::string* reply, uint64_t now_ms) {
@@ -65,7 +87,7 @@ Submitted Node::Submit(Request request, std::string* reply, uint64_t now_ms) {
   if (request.row->check != nullptr && !request.row->check(request.args, writer)) {
     return {true, 0, 0};
   }
-  if (held_.is_active() && Holds(request, now_ms)) return {.id = request.id};
+  if (const auto held = MayHold() ? Hold(request, reply, now_ms) : std::nullopt) return *held;
   const Turn turn = TurnAt(now_ms);
   request.deadline_ms += turn.view->extra_timeout_ms();
   request.db = turn.topology().databases().Stored(request.db);
@@ -88,9 +110,10 @@ Submitted Node::Submit(Request request, std::string* reply, uint64_t now_ms) {
   has_clients_ = true;
   if ((request.row->acl & kAclSearch) != 0)
     return Settled({.id = search_->Submit(request, turn)}, reply, turn);
-  const Submitted submitted = request.row->kind == RowKind::kKeyspace
-                                  ? keyspace_.Submit(request, turn)
-                                  : coordinator_->Submit(request, reply, turn);
+  const Submitted submitted = request.row->kind != RowKind::kKeyspace
+                                  ? coordinator_->Submit(request, reply, turn)
+                              : Flusher::Runs(*request.row) ? flusher_.Submit(request, turn)
+                                                            : keyspace_.Submit(request, turn);
   return Settled(submitted, reply, turn);
 }
 
@@ -121,18 +144,38 @@ Submitted Node::SubmitPublish(const Request& request, std::string* reply, const 
 }
 
 void Node::AskMembers(std::string question, std::optional<Peer> only, uint64_t deadline_ms,
-                      NewsBroadcast::ThenWithAnswers then, uint64_t now_ms) {
-  broadcast_.Ask(std::move(question), only, deadline_ms, std::move(then), TurnAt(now_ms));
+                      OnReports then, uint64_t now_ms) {
+  AskForReports(rounds_, std::move(question), only, deadline_ms, std::move(then), TurnAt(now_ms));
+}
+
+Submitted Node::PauseClients(const ClientPause& pause, std::string* reply, uint64_t now_ms) {
+  const Turn turn = TurnAt(now_ms);
+  const uint64_t id = ids_.Next();
+  BeginClientPause(holder_, pause, id, turn);
+  FollowHolds(now_ms);
+  return Settled({.id = id}, reply, turn);
+}
+
+Submitted Node::ReplyWhenDrained(std::set<Peer> members, std::string text, std::string* reply,
+                                 uint64_t now_ms) {
+  const Turn turn = TurnAt(now_ms);
+  const uint64_t id = ids_.Next();
+  const auto answer = [id, text = std::move(text)](const Turn& then) {
+    then.out->replies.push_back({id, 0, text});
+  };
+  holder_.Drain(std::move(members), answer, turn);
+  FollowHolds(now_ms);
+  return Settled({.id = id}, reply, turn);
 }
 
 // KINDRED REPORT topic count. An answer that is no RESP reply is left out.
 Submitted Node::SubmitReport(const Request& request, const Turn& turn) {
-  const uint64_t id = broadcast_.NewNumber();
+  const uint64_t id = ids_.Next();
   std::string question =
       fmt::format("report {} {} {}", request.protocol, request.args[2], request.args[3]);
   const auto answer = [id, protocol = request.protocol,
                        own = shared_.report(question, kSelf, turn.now_ms)](
-                          NewsBroadcast::Answers answers, const Turn& then) {
+                          std::map<Peer, std::string> answers, const Turn& then) {
     answers[kSelf] = own;
     std::erase_if(answers, [&then](const auto& each) {
       const auto length = ReplyLength(each.second);
@@ -147,7 +190,7 @@ Submitted Node::SubmitReport(const Request& request, const Turn& turn) {
     }
     then.out->replies.push_back({id, 0, std::move(reply), {}});
   };
-  broadcast_.Ask(std::move(question), std::nullopt, request.deadline_ms, answer, turn);
+  AskForReports(rounds_, std::move(question), std::nullopt, request.deadline_ms, answer, turn);
   return {.id = id};
 }
 
@@ -161,7 +204,7 @@ void Node::OnPublishMessage(Peer from, LinkId link, Publish&& publish, const Tur
 
 Submitted Node::SubmitCompound(Request request, std::string* reply, uint64_t now_ms) {
   request.row = nullptr;  // by which a held one is known
-  if (held_.is_active() && Holds(request, now_ms)) return {.id = request.id};
+  if (const auto held = MayHold() ? Hold(request, reply, now_ms) : std::nullopt) return *held;
   const Turn turn = TurnAt(now_ms);
   request.deadline_ms += turn.view->extra_timeout_ms();
   const DatabaseMap& databases = turn.topology().databases();
@@ -204,6 +247,12 @@ void Node::Abandon(uint64_t id) {
   publisher_.Abandon(id);
 }
 
+// As in Redis, the commands that wait for a pause end with their connection.
+void Node::OnDisconnect(uint64_t connection, bool is_killed) {
+  snapshots_.OnDisconnect(connection);
+  if (is_killed || shared_.holds().IsPaused(followed_ms_)) held_.DropConnection(connection);
+}
+
 size_t Node::client_requests() const { return coordinator_->client_requests() + held_.size(); }
 
 Peer Node::RouteOf(std::string_view key) {
@@ -220,16 +269,18 @@ void Node::OnMessage(Peer from, LinkId link, Message&& message, uint64_t now_ms)
   }
   const Turn turn = TurnAt(now_ms);
   if (link != 0 && !early_.empty()) early_.OnLink(from, link);
+  if (link != 0 && !fenced_.empty()) fenced_.OnLink(from, link);
   DispatchEarly(turn);
   Dispatch(from, link, std::move(message), turn);
   SettleHandovers(turn);
 }
 
 void Node::DispatchEarly(const Turn& turn) {
-  if (early_.empty()) return;
-  for (EarlyMessages::Early& each : early_.Take(turn.view->epoch(), turn.now_ms)) {
+  if (early_.empty() && fenced_.empty()) return;
+  for (EarlyMessages::Early& each : early_.Take(turn.view->epoch(), turn.now_ms))
     Dispatch(each.from, each.link, std::move(each.message), turn);
-  }
+  for (EarlyMessages::Early& each : fenced_.Take(shared_.holds().changes(), turn.now_ms))
+    Dispatch(each.from, each.link, std::move(each.message), turn);
 }
 
 // Another may have taken the place of a node that says this: then its word does not count any more.
@@ -266,160 +317,204 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
     early_.Keep({from, link, until_ms, std::move(message)}, turn.view->epoch());
   }
   if (!is_of_epoch) return timings_.Probe(from, turn);
+  if (!shared_.holds().empty() && Fence(from, link, message, turn)) return;
   Visit(Overloaded{
-            [&](Ask& m) { OnAskMessage(from, link, m, turn); },
-            [&](AskFrame& m) { OnAskFrame(from, link, m, turn); },
-            [&](TellFrame& m) { read_frames_.OnTellFrame(from, m, turn); },
-            [&](StepAsk& m) { step_joiner_.OnAsk(from, link, m, turn); },
-            [&](StepTell& m) { step_joiner_.OnTell(from, m, turn); },
-            [&](LeaseAsk& m) { OnLeaseAsk(from, m, turn); },
-            [&](Lease& m) { OnLease(from, std::move(m), turn); },
+            [&](Ask& m) {
+    OnAskMessage(from, link, m, turn); },
+            [&](AskFrame& m) {
+    OnAskFrame(from, link, m, turn); },
+            [&](TellFrame& m) {
+    read_frames_.OnTellFrame(from, m, turn); },
+            [&](StepAsk& m) {
+    step_joiner_.OnAsk(from, link, m, turn); },
+            [&](StepTell& m) {
+    step_joiner_.OnTell(from, m, turn); },
+            [&](LeaseAsk& m) {
+    OnLeaseAsk(from, m, turn); },
+            [&](Lease& m) {
+    OnLease(from, std::move(m), turn); },
             [&](Guarded& m) {
-              shared_.stripes().history().Add(std::exchange(m.history, {}), turn.now_ms);
-              OnWrites(from, link, {&m, 1}, /*is_framed=*/false, turn);
+    shared_.stripes().history().Add(std::exchange(m.history, {}), turn.now_ms);
+    OnWrites(from, link, {&m, 1}, /*is_framed=*/false, turn);
             },
-            [&](ForwardFrame& m) { forwards_.OnForwardFrame(from, link, m, turn); },
+            [&](ForwardFrame& m) {
+    forwards_.OnForwardFrame(from, link, m, turn); },
             [&](WriteFrame& m) {
-              OnWrites(from, link, frames_.Read(m, turn), /*is_framed=*/true, turn);
+    OnWrites(from, link, frames_.Read(m, turn), /*is_framed=*/true, turn);
             },
-            [&](AckFrame& m) { OnAckFrame(from, m, turn); },
+            [&](AckFrame& m) {
+    OnAckFrame(from, m, turn); },
             [&](ReplyFrame& m) {
-              for (ByteReader in(m.entries); auto reply = ReadReply(in);)
-                frame_router_.OnForwarded(*std::move(reply), {}, turn);
+    for (ByteReader in(m.entries); auto reply = ReadReply(in);)
+      frame_router_.OnForwarded(*std::move(reply), {}, turn);
             },
-            [&](Replicate& m) { OnReplicateMessage(from, link, m, turn); },
-            [&](Prepare& m) { OnPrepareMessage(from, link, std::move(m), turn); },
+            [&](Replicate& m) {
+    OnReplicateMessage(from, link, m, turn); },
+            [&](Prepare& m) {
+    OnPrepareMessage(from, link, std::move(m), turn); },
             [&](GroupDecided& m) {
-              OnGroupsDecided({&m, 1}, turn);
+    OnGroupsDecided({&m, 1}, turn);
             },
-            [&](VerdictFrame& m) { OnGroupsDecided(m.shares, turn); },
-            [&](GroupAsk& m) { OnGroupAskMessage(link, m, turn); },
+            [&](VerdictFrame& m) {
+    OnGroupsDecided(m.shares, turn); },
+            [&](GroupAsk& m) {
+    OnGroupAskMessage(link, m, turn); },
             [&](GroupTell& m) {
-              WithPrimary(m.id, [&](Primary& primary) { primary.OnGroupTell(std::move(m), turn); });
+    WithPrimary(m.id, [&](Primary& primary) { primary.OnGroupTell(std::move(m), turn); });
             },
-            [&](HistoryAsk& m) { AnswerLink(link, {shared_.stripes().history().OnAsk(m)}, turn); },
-            [&](HistoryTell& m) { shared_.stripes().history().OnTell(m, turn.now_ms); },
-            [&](Verdict& m) { concluder_.OnVerdict(m, turn); },
+            [&](HistoryAsk& m) {
+    AnswerLink(link, {shared_.stripes().history().OnAsk(m)}, turn); },
+            [&](HistoryTell& m) {
+    shared_.stripes().history().OnTell(m, turn.now_ms); },
+            [&](Verdict& m) {
+    concluder_.OnVerdict(m, turn); },
             [&](Tell& m) {
-              for (const Tell::Item& item : m.items)
-                shared_.flushes().Learn(item.db, item.flushed, turn);
-              if ((m.id & kRoundBit) == 0) {
-                if (router_.site_barrier().OnTell(from, m, turn)) return;
-                return read_frames_.OnTell(from, std::move(m), turn);
-              }
-              WithPrimary(m.id,
-                          [&](Primary& primary) { primary.OnTell(from, std::move(m), turn); });
+    for (const Tell::Item& item : m.items) shared_.flushes().Learn(item.db, item.flushed, turn);
+    if ((m.id & kRoundBit) == 0) {
+      if (rounds_.OnAnswer(from, m.id, message, turn)) return;
+      return read_frames_.OnTell(from, std::move(m), turn);
+    }
+    WithPrimary(m.id, [&](Primary& primary) { primary.OnTell(from, std::move(m), turn); });
             },
             [&](Prepared& m) {
-              WithPrimary(m.id, [&](Primary& primary) { primary.OnPrepared(from, m, turn); });
+    WithPrimary(m.id, [&](Primary& primary) { primary.OnPrepared(from, m, turn); });
             },
-            [&](Hint& m) { hint_keeper_.OnHint(link, m, turn); },
-            [&](Ack& m) { OnAck(from, m, turn); },
-            [&](Nack& m) { OnNack(from, m, turn); },
-            [&](Forward& m) { forwards_.OnForward(from, link, m, std::nullopt, turn); },
-            [&](Relayed<Forward>& m) { forwards_.OnForward(from, link, m.message, m.to, turn); },
+            [&](Hint& m) {
+    hint_keeper_.OnHint(link, m, turn); },
+            [&](Ack& m) {
+    OnAck(from, m, turn); },
+            [&](Nack& m) {
+    OnNack(from, m, turn); },
+            [&](Forward& m) {
+    forwards_.OnForward(from, link, m, std::nullopt, turn); },
+            [&](Relayed<Forward>& m) {
+    forwards_.OnForward(from, link, m.message, m.to, turn); },
             [&](Relayed<Verdict>& m) {
-              const Peer to = turn.view->PeerNumbered(m.to).value_or(kSelf);
-              if (to != kSelf) turn.out->sends.push_back({to, loop_, std::move(m.message)});
+    const Peer to = turn.view->PeerNumbered(m.to).value_or(kSelf);
+    if (to != kSelf) turn.out->sends.push_back({to, loop_, std::move(m.message)});
             },
-            [&](LinkReport& m) { link_watcher_.OnReport(from, std::move(m), turn); },
+            [&](LinkReport& m) {
+    link_watcher_.OnReport(from, std::move(m), turn); },
             [&](Heartbeat& m) {
-              if (loop_ == 0) shared_.contacts().OnHeartbeat(from, link, turn.now_ms);
-              link_watcher_.OnHeartbeat(from, link, turn);
-              healer_.OnHeartbeat(from, m.sync_state, turn);
-              members_.OnMessage(from, link, std::move(m), turn);
+    if (loop_ == 0) shared_.contacts().OnHeartbeat(from, link, turn.now_ms);
+    link_watcher_.OnHeartbeat(from, link, turn);
+    if (turn.view->IsMember(from)) holder_.OnHeartbeat(link, turn);
+    healer_.OnHeartbeat(from, m.sync_state, turn);
+    members_.OnMessage(from, link, std::move(m), turn);
             },
-            [&](DiskTrouble&) { shared_.cluster().OnDiskTrouble(from); },
-            [&](ClusterVersion& m) { members_.OnClusterVersion(from, m); },
+            [&](DiskTrouble&) {
+    shared_.cluster().OnDiskTrouble(from); },
+            [&](ClusterVersion& m) {
+    members_.OnClusterVersion(from, m); },
             [&](HeartbeatSeen& m) {
-              link_watcher_.OnHeartbeatSeen(from, m, turn);
-              healer_.OnHeartbeat(from, m.sync_state, turn);
-              members_.OnMessage(from, link, std::move(m), turn);
+    link_watcher_.OnHeartbeatSeen(from, m, turn);
+    healer_.OnHeartbeat(from, m.sync_state, turn);
+    members_.OnMessage(from, link, std::move(m), turn);
             },
-            [&](MarkNews& m) { shared_.guard().OnNews(from, m, turn); },
-            [&](RemovalVote& m) { remover_.OnVote(from, m, turn); },
-            [&](CatchingUp&) { healer_.OnCatchingUp(turn); },
-            [&](Forwarded& m) { frame_router_.OnForwarded(std::move(m), {}, turn); },
+            [&](MarkNews& m) {
+    shared_.guard().OnNews(from, m, turn); },
+            [&](RemovalVote& m) {
+    remover_.OnVote(from, m, turn); },
+            [&](CatchingUp&) {
+    healer_.OnCatchingUp(turn); },
+            [&](Forwarded& m) {
+    frame_router_.OnForwarded(std::move(m), {}, turn); },
             [&](ForwardFailed& m) {
-              frame_router_.OnForwarded(std::move(m.answer), m.failure, turn);
+    frame_router_.OnForwarded(std::move(m.answer), m.failure, turn);
             },
-            [&](ScanAsk& m) { keyspace_.OnScanAsk(link, std::move(m), turn); },
-            [&](ScanTell& m) { keyspace_.OnScanTell(from, std::move(m), turn); },
-            [&](CountAsk& m) { keyspace_.OnCountAsk(link, m, turn); },
-            [&](CountTell& m) {
-              keyspace_.OnCountTell(from, m, turn);
-              far_counts_.OnCountTell(from, m);
-            },
-            [&](DigestAsk& m) { healer_.OnDigestAsk(link, m, turn); },
-            [&](DigestTell& m) { healer_.OnDigestTell(from, m, turn); },
-            [&](RangeAsk& m) { healer_.OnRangeAsk(link, m, turn); },
+            [&](ScanAsk& m) {
+    keyspace_.OnScanAsk(link, std::move(m), turn); },
+            [&](CountAsk& m) {
+    keyspace_.OnCountAsk(link, m, turn); },
+            [&](DigestAsk& m) {
+    healer_.OnDigestAsk(link, m, turn); },
+            [&](DigestTell& m) {
+    healer_.OnDigestTell(from, m, turn); },
+            [&](RangeAsk& m) {
+    healer_.OnRangeAsk(link, m, turn); },
             [&](RangeTell& m) {
-              if (!search_->OnRangeTell(from, m, turn)) healer_.OnRangeTell(from, m, turn);
+    if (!search_->OnRangeTell(from, m, turn)) healer_.OnRangeTell(from, m, turn);
             },
-            [&](SearchAsk& m) { search_->OnAsk(from, link, std::move(m), turn); },
-            [&](SearchTell& m) { search_->OnTell(from, std::move(m), turn); },
-            [&](StampAsk& m) { search_->OnAsk(link, m, turn); },
-            [&](StampTell& m) { search_->OnTell(from, std::move(m), turn); },
-            [&](IndexerNews& m) { search_->OnNews(from, m, turn); },
+            [&](SearchAsk& m) {
+    search_->OnAsk(from, link, std::move(m), turn); },
+            [&](StampAsk& m) {
+    search_->OnAsk(link, m, turn); },
+            [&](StampTell& m) {
+    search_->OnTell(from, std::move(m), turn); },
+            [&](IndexerNews& m) {
+    search_->OnNews(from, m, turn); },
             [&](RangeRead& m) {
-              if (link != 0) range_source_.OnRangeRead(link, m, turn);
+    if (link != 0) range_source_.OnRangeRead(link, m, turn);
             },
-            [&](RangeFrame& m) { healer_.OnRangeFrame(from, std::move(m), turn); },
-            [&](ScriptNews& m) { script_library_.OnNews(from, link, m, turn); },
-            [&](ScriptNewsHeard& m) { broadcast_.OnHeard(from, m, turn); },
+            [&](RangeFrame& m) {
+    healer_.OnRangeFrame(from, std::move(m), turn); },
+            [&](ScriptNews& m) {
+    script_library_.OnNews(from, link, m, turn); },
             [&](ReportAsk& m) {
-              if (!turn.view->IsMember(from)) return;
-              turn.out->answers.push_back(
-                  {link, 0, ReportTell{m.id, shared_.report(m.question, from, turn.now_ms)}});
+    if (!turn.view->IsMember(from)) return;
+    turn.out->answers.push_back(
+        {link, 0, ReportTell{m.id, shared_.report(m.question, from, turn.now_ms)}});
             },
-            [&](ReportTell& m) { broadcast_.OnTell(from, m, turn); },
             [&](SnapshotFreeze& m) {
-              if (link != 0) snapshot_rounds_.OnAsk(link, m, turn);
+    if (link != 0) snapshot_rounds_.OnAsk(link, m, turn);
             },
             [&](SnapshotRead& m) {
-              if (link != 0) snapshot_rounds_.OnAsk(link, m, turn);
+    if (link != 0) snapshot_rounds_.OnAsk(link, m, turn);
             },
-            [&](SnapshotTell& m) { snapshot_rounds_.OnTell(from, std::move(m), turn); },
-            [&](SnapshotKeep& m) { shared_.snapshots().OnKeep(m, turn.now_ms); },
-            [&](SettleAsk& m) { settler_.OnSettleAsk(link, m, turn); },
-            [&](SettleTell& m) { settler_.OnSettleTell(from, m, turn); },
-            [&](Settle& m) { settler_.OnSettle(m, turn); },
+            [&](SnapshotKeep& m) {
+    shared_.snapshots().OnKeep(m, turn.now_ms); },
+            [&](SettleAsk& m) {
+    settler_.OnSettleAsk(link, m, turn); },
+            [&](SettleTell& m) {
+    settler_.OnSettleTell(from, m, turn); },
+            [&](Settle& m) {
+    settler_.OnSettle(m, turn); },
             [&](GarbageNews& m) {
-              if (loop_ == 0) garbage_throttle_.OnNews(from, m, turn);
+    if (loop_ == 0) garbage_throttle_.OnNews(from, m, turn);
             },
-            [&](HoldersAsk& m) { shared_.hint_holders().OnAsk(link, m, turn); },
-            [&](HoldersTell& m) { shared_.hint_holders().OnTell(m); },
-            [&](UseAsk& m) { uses_.OnUseAsk(link, m, turn); },
-            [&](UseTell& m) { uses_.OnUseTell(from, m, turn); },
-            [&](FoundAsk& m) { seeker_.OnMessage(from, link, m, turn); },
-            [&](FoundTell& m) { seeker_.OnMessage(from, m, turn); },
-            [&](GossipAsk& m) { gossiper_.OnMessage(from, link, m, turn); },
-            [&](GossipTell& m) { gossiper_.OnMessage(from, m, turn); },
+            [&](HoldersAsk& m) {
+    shared_.hint_holders().OnAsk(link, m, turn); },
+            [&](HoldersTell& m) {
+    shared_.hint_holders().OnTell(m); },
+            [&](UseAsk& m) {
+    uses_.OnUseAsk(link, m, turn); },
+            [&](FoundAsk& m) {
+    seeker_.OnMessage(from, link, m, turn); },
+            [&](FoundTell& m) {
+    seeker_.OnMessage(from, m, turn); },
+            [&](GossipAsk& m) {
+    gossiper_.OnMessage(from, link, m, turn); },
+            [&](GossipTell& m) {
+    gossiper_.OnMessage(from, m, turn); },
             [&](Flush& m) {
-              // Without a link it would pass for this node's own, whose time is not checked.
-              if (link != 0) keyspace_.OnFlush(link, m, turn);
+    if (link != 0) flusher_.OnFlush(link, m, turn);
             },
-            [&](Flushed& m) { keyspace_.OnFlushed(from, m, turn); },
-            [&](LockAsk& m) {
-              if (link != 0) global_lock_.OnAsk(link, m, turn);
-            },
-            [&](LockTell& m) { global_lock_.OnTell(from, m, turn); },
+            [&](HoldAsk& m) {
+    holder_.OnAsk(from, link, m, turn); },
             [&](Audience& m) {
-              TakeAudience(shared_.channels(), shared_.cluster(), shared_.store(), from, m);
-              if (m.anew) shared_.events().ForgetCopies(turn);
-              if (m.IsNothing()) return;
-              turn.out->answers.push_back({link, 0, AudienceSeen{m.id}});
+    TakeAudience(shared_.channels(), shared_.cluster(), shared_.store(), from, m);
+    if (m.anew) shared_.events().ForgetCopies(turn);
+    if (m.IsNothing()) return;
+    turn.out->answers.push_back({link, 0, AudienceSeen{m.id}});
             },
-            [&](AudienceSeen& m) { announcer_.OnSeen(from, m, turn.out); },
-            [&](Publish& m) { OnPublishMessage(from, link, std::move(m), turn); },
+            [&](AudienceSeen& m) {
+    announcer_.OnSeen(from, m, turn.out); },
+            [&](Publish& m) {
+    OnPublishMessage(from, link, std::move(m), turn); },
             [&](Published& m) {
-              EventDelivery::Owns(m.id) ? shared_.events().delivery().OnPublished(from, m.id)
-                                        : publisher_.OnPublished(from, m, turn.out);
+    EventDelivery::Owns(m.id) ? shared_.events().delivery().OnPublished(from, m.id)
+                              : publisher_.OnPublished(from, m, turn.out);
             },
-            [&](KeysChanged& m) { turn.out->changed.push_back(std::move(m)); },
+            [&](KeysChanged& m) {
+    turn.out->changed.push_back(std::move(m)); },
+            [&]<AnswerOfRound M>(M& m) {
+    rounds_.OnAnswer(from, m.id, message, turn); },
             []<size_t kType>(Retired<kType>&) {},
-            [&](auto& m) { members_.OnMessage(from, link, std::move(m), turn); },
-        },
+            [&]<typename M>(M& m) requires(!AnswerOfRound<M>) { members_.OnMessage(from, link, std::move(m), turn);
+}
+,
+}  // namespace kindred
+,
         message);
 }
 
@@ -462,11 +557,17 @@ void Node::OnAckFrame(Peer from, const AckFrame& ack, const Turn& turn) {
 }
 
 // Operations end as handovers, because another loop may have asked; ours are taken here. So are
-// conclusions, whose records have to be found first.
+// conclusions, whose records have to be found first, and what this node asks itself.
 void Node::SettleHandovers(const Turn& turn) {
   size_t conclusions = 0;
   while (!outbox_.conclusions.empty() || !outbox_.doubts.empty() || !outbox_.missed.empty() ||
-         HasOwnHandover()) {
+         HasOwnHandover() || rounds_.HasOwnMessages(outbox_)) {
+    if (rounds_.HasOwnMessages(outbox_)) {
+      const auto dispatch = [this](LinkId link, Message&& message, const Turn& then) {
+        Dispatch(kSelf, link, std::move(message), then);
+      };
+      rounds_.DeliverOwnMessages(dispatch, turn);
+    }
     for (size_t i = 0; i < outbox_.handovers.size(); ++i) {
       if (outbox_.handovers[i].loop != loop_) continue;
       Outbox::Handover handover = std::move(outbox_.handovers[i]);
@@ -541,11 +642,9 @@ void Node::OnLinkDown(Peer peer, uint64_t now_ms) {
   const Turn turn = TurnAt(now_ms);
   frame_router_.OnLinkDown(peer, turn);
   read_frames_.OnLinkDown(peer, turn);
-  keyspace_.OnLinkDown(peer, turn);
   search_->OnLinkDown(peer, turn);
-  snapshot_rounds_.OnLinkDown(peer);
-  broadcast_.OnLinkDown(peer, turn);
   members_.OnLinkDown(peer, turn);
+  rounds_.OnTick(turn);
   seeker_.OnLinkDown(peer);
   announcer_.OnLinkDown(peer, turn.out);
   publisher_.OnLinkDown(peer, turn.out);
@@ -590,13 +689,11 @@ void Node::OnScanned(uint64_t ticket, Page page, uint64_t now_ms) {
 bool Node::WantsEndTurn() const {
   return coordinator_->WantsEndTurn() || frame_router_.WantsEndTurn() ||
          shared_.primaries().SenderOf(loop_).WantsFlush() || replies_.WantsFlush() ||
-         held_leases_.WantsEndTurn() || read_frames_.WantsEndTurn() || held_.WantsRelease() ||
-         global_lock_.WantsFollow();
+         held_leases_.WantsEndTurn() || read_frames_.WantsEndTurn() || WantsFollow();
 }
 
 void Node::EndTurn(uint64_t now_ms) {
-  if (global_lock_.WantsFollow()) FollowGlobalLock(now_ms);
-  ReleaseHeld(now_ms);
+  if (WantsFollow()) FollowHolds(now_ms);
   do {
     const Turn turn = TurnAt(now_ms);
     while (coordinator_->WantsEndTurn()) {  // one that ends at once lets the next have its keys
@@ -622,12 +719,12 @@ void Node::FlushFrames(uint64_t now_ms) {
 void Node::OnTick(uint64_t now_ms) {
   shared_.cluster().OnLivenessTick(loop_, now_ms);
   if (loop_ == 0) shared_.disk().WatchLog(now_ms);
-  TickHolds(now_ms);
+  holder_.OnTick(TurnAt(now_ms));
+  if (MayHold() || WantsFollow()) FollowHolds(now_ms);
   const Turn turn = TurnAt(now_ms);
   DispatchEarly(turn);
   if (databases_ != turn.topology().databases()) shared_.events().ForgetCopies(turn);
   databases_ = turn.topology().databases();
-  global_lock_.OnTick(turn);
   coordinator_->OnTick(turn);
   forwards_.OnTick(turn);
   frame_router_.OnTick(turn);
@@ -645,9 +742,9 @@ void Node::OnTick(uint64_t now_ms) {
   settler_.OnTick(turn);
   keyspace_.OnTick(turn);
   search_->OnTick(turn);
-  snapshot_rounds_.OnTick(turn);
+  rounds_.OnTick(turn);
+  if (loop_ == 0) shared_.snapshots().OnTick(now_ms);
   snapshots_.OnTick(turn);
-  broadcast_.OnTick(turn);
   roster_changes_.OnTick(turn);
   members_.OnTick(turn);
   if (loop_ == 0) shared_.guard().OnTick(turn);
@@ -657,7 +754,7 @@ void Node::OnTick(uint64_t now_ms) {
   if (loop_ == 0 && shared_.clock().knows_time()) sweeper_.OnTick(turn);
   if (loop_ == 0 && shared_.clock().knows_time()) reaper_.OnTick(turn);
   if (loop_ == 0) garbage_throttle_.OnTick(turn);
-  uses_.OnTick(turn);
+  uses_.Flush();
   evictor_.OnTick(turn);
   healer_.OnTick(turn);
   hint_keeper_.OnTick(turn);

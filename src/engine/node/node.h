@@ -7,8 +7,11 @@
 #define KINDRED_NODE_NODE_H_
 
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -21,17 +24,20 @@
 #include "cluster/gossiper.h"
 #include "cluster/link_watcher.h"
 #include "cluster/members.h"
-#include "cluster/news_broadcast.h"
 #include "cluster/roster_changes.h"
 #include "cluster/script_library.h"
 #include "cluster/seeker.h"
 #include "coordinator/concluder.h"
 #include "coordinator/keyspace.h"
+#include "hold/client_pause.h"
+#include "hold/flusher.h"
+#include "hold/held_requests.h"
+#include "hold/holder.h"
 #include "loop/far_counts.h"
-#include "loop/global_lock.h"
 #include "loop/held_leases.h"
 #include "loop/key_prefetcher.h"
 #include "loop/loop_view.h"
+#include "loop/rounds.h"
 #include "loop/use_tracker.h"
 #include "maintenance/cleaner.h"
 #include "maintenance/evictor.h"
@@ -46,7 +52,6 @@
 #include "message/outbox.h"
 #include "node/early_messages.h"
 #include "node/frame_receiver.h"
-#include "node/held_requests.h"
 #include "node/shared.h"
 #include "request/request.h"
 #include "routing/forward_receiver.h"
@@ -88,16 +93,24 @@ class Node {
   Submitted ChangeRoster(RosterChange change, std::string* reply, uint64_t now_ms);
   void InsistOnRosterChange(RosterChange change, uint64_t now_ms);
 
-  // Has Shared::report answer at the other members; see NewsBroadcast::Ask.
+  // CLIENT PAUSE or UNPAUSE, which is answered as by Submit.
+  Submitted PauseClients(const ClientPause& pause, std::string* reply, uint64_t now_ms);
+  // Likewise, with `text`, when the commands that run at these members have ended (Holder::Drain).
+  Submitted ReplyWhenDrained(std::set<Peer> members, std::string text, std::string* reply,
+                             uint64_t now_ms);
+
+  // Has Shared::report answer at the other members, without those that are suspected. With `only`,
+  // just that member is asked, and is waited for in any case. `then` may run at once.
+  using OnReports = std::function<void(const std::map<Peer, std::string>&, const Turn&)>;
   void AskMembers(std::string question, std::optional<Peer> only, uint64_t deadline_ms,
-                  NewsBroadcast::ThenWithAnswers then, uint64_t now_ms);
+                  OnReports then, uint64_t now_ms);
 
   // The session that waited for request `id` is gone; its reply is not wanted any more, but may
   // still
   // come.
   void Abandon(uint64_t id);
   // The session with this Request::connection has ended.
-  void OnDisconnect(uint64_t connection) { snapshots_.OnDisconnect(connection); }
+  void OnDisconnect(uint64_t connection, bool is_killed = false);
 
   // Where a write to this key would run now.
   Peer RouteOf(std::string_view key);
@@ -164,11 +177,14 @@ class Node {
   struct RunDeps;
 
   Turn TurnAt(uint64_t now_ms);
-  // True: it waits for a flush or a swap, and has an id.
-  bool Holds(Request& request, uint64_t now_ms);
+  bool MayHold() const { return stops_commands_ || held_.size() > 0 || !shared_.holds().empty(); }
+  // Nothing: it may run. Otherwise it waits for a hold, or is refused.
+  std::optional<Submitted> Hold(Request& request, std::string* reply, uint64_t now_ms);
   void ReleaseHeld(uint64_t now_ms);
-  void FollowGlobalLock(uint64_t now_ms);
-  void TickHolds(uint64_t now_ms);
+  bool WantsFollow() const { return followed_changes_ != shared_.holds().changes(); }
+  void FollowHolds(uint64_t now_ms);
+  // True: the message is put off, as its sender may not hold.
+  bool Fence(Peer from, LinkId link, Message& message, const Turn& turn);
   Submitted Settled(const Submitted& submitted, std::string* reply, const Turn& turn);
   Submitted SubmitPublish(const Request& request, std::string* reply, const Turn& turn);
   Submitted SubmitReport(const Request& request, const Turn& turn);
@@ -214,12 +230,12 @@ class Node {
   LoopView view_;
   JobIds ids_;
   Waits waits_;
+  Rounds rounds_{{shared_.store(), shared_.timeout_extension(), ids_, waits_}};
   RecordLoader loader_;
   FrameReceiver frames_;
   PeerTimings timings_;
   HeldLeases held_leases_;
-  GlobalLock global_lock_{shared_.settings(), shared_.lock_table()};
-  UseTracker uses_{shared_.eviction().uses()};
+  UseTracker uses_{shared_.eviction().uses(), rounds_};
 
   StepJoiner step_joiner_;
   OwnCopy own_copy_;
@@ -229,6 +245,9 @@ class Node {
   KeyReader reader_;
   ReadFrames read_frames_{reader_};
   ForwardReceiver forwards_;
+
+  Holder holder_;
+  Flusher flusher_{holder_, shared_.disk(), shared_.events(), ids_};
 
   Concluder concluder_;
   Keyspace keyspace_;
@@ -256,7 +275,6 @@ class Node {
   Gossiper gossiper_;
   LinkWatcher link_watcher_;
   DeadNodeRemover remover_;
-  NewsBroadcast broadcast_;
   RosterChanges roster_changes_;
   ScriptLibrary script_library_;
 
@@ -277,7 +295,11 @@ class Node {
     Guarded guarded;
   };
   EarlyMessages early_;
-  HeldRequests held_{shared_.flushes().holds()};
+  EarlyMessages fenced_;
+  HeldRequests held_;
+  uint64_t followed_changes_ = 0;  // see Holds::changes
+  uint64_t followed_ms_ = 0;
+  bool stops_commands_ = false;  // for a hold, all those on keys
   NextTick retry_delayed_{waits_, [this](const Turn& turn) { RetryDelayed(turn); }};
   DatabaseMap databases_;  // as of the last tick
   uint64_t steady_us_ = 0;

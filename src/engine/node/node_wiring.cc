@@ -51,7 +51,7 @@ struct Node::RunDeps {
                       record_fetch,   query_run},
         compound_executor{shared.settings(),     shared.clock(), shared.scripts(),
                           shared.transactions(), node.ids_,      node.router_,
-                          node.global_lock_,     locked_run,     query_run,
+                          node.holder_,          locked_run,     query_run,
                           key_discovery},
         local_read_run{shared.events(), node.waits_, record_fetch, computation, compound_executor},
         staged_run{shared.settings(), shared.clock(),  shared.cluster(), shared.flushes(),
@@ -81,8 +81,8 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
       waits_(ids_),
       loader_(shared.stripes(), shared.clock(), shared.lease_keeper(), outbox_),
       frames_({shared.settings().rules, shared.stripes(), shared.clock(), shared.cluster(),
-               shared.disk(), shared.flushes(), shared.changes(), shared.generations(),
-               shared.lease_keeper(), shared.counters(), loader_},
+               shared.disk(), shared.flushes(), shared.holds(), shared.changes(),
+               shared.generations(), shared.lease_keeper(), shared.counters(), loader_},
               [this](Peer from, LinkId link, Guarded write, const Turn& turn) {
                 Dispatch(from, link, std::move(write), turn);
               }),
@@ -97,7 +97,7 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
                  step_joiner_, shared.decisions()}),
       router_({shared.settings(), shared.store(), shared.stripes(), shared.primaries(),
                shared.clock(), shared.cluster(), shared.timeout_extension(), shared.disk(),
-               shared.counters(), ids_, waits_, loader_, timings_, own_copy_, reader_}),
+               shared.counters(), ids_, waits_, rounds_, loader_, timings_, own_copy_, reader_}),
       replies_(shared.store(), shared.clock()),
       frame_router_(
           {shared.settings(), shared.commands(), shared.stripes(), shared.primaries(),
@@ -110,13 +110,15 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
                step_joiner_, own_copy_, router_, shared.calls(), waits_}),
       forwards_({shared.settings(), shared.commands(), shared.stripes(), shared.clock(),
                  shared.eviction(), timings_, router_, frame_router_, replies_, reader_}),
+      holder_({shared.settings(), shared.store(), shared.stripes(), shared.primaries(),
+               shared.clock(), shared.cluster(), shared.timeout_extension(), shared.leases(),
+               shared.changes(), shared.flushes(), shared.holds(), waits_, rounds_, router_}),
       concluder_({shared.settings(), shared.stripes(), shared.primaries(), shared.decisions(),
-                  loader_, waits_, router_, reader_}),
-      keyspace_({shared.settings(), shared.store(), shared.stripes(), shared.clock(), shared.disk(),
-                 shared.timeout_extension(), shared.leases(), shared.flushes(), shared.events(),
-                 waits_, concluder_, own_copy_, shared.primaries(), reader_, shared.generations(),
-                 shared.changes()},
-                seed),
+                  shared.holds(), loader_, waits_, router_, reader_}),
+      keyspace_(
+          {shared.settings(), shared.store(), shared.stripes(), shared.clock(), shared.disk(),
+           shared.flushes(), waits_, rounds_, concluder_, own_copy_, reader_, shared.generations()},
+          seed),
       run_deps_(std::make_unique<RunDeps>(shared, *this)),
       coordinator_(std::make_unique<Coordinator>(
           Coordinator::Deps{shared.settings(), shared.store(), shared.stripes(), shared.cluster(),
@@ -126,9 +128,8 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
                             run_deps_->compound_executor, run_deps_->local_read_run,
                             run_deps_->staged_run},
           loop)),
-      far_counts_(shared.counters()),
-      snapshot_rounds_(
-          {shared.snapshots(), shared.timeout_extension(), shared.pacer(), ids_, waits_}),
+      far_counts_(shared.counters(), rounds_),
+      snapshot_rounds_({shared.snapshots(), shared.pacer(), rounds_, waits_}),
       snapshots_({shared.settings(), shared.clock(), shared.time(), ids_, snapshot_rounds_}),
       garbage_throttle_({shared.stripes(), shared.eviction(), shared.counters()}),
       sweeper_({shared.settings(), shared.store(), shared.stripes(), shared.cluster(),
@@ -162,9 +163,9 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
                        shared.disk(), shared.hints(), shared.flushes(), shared.pacer(), waits_,
                        loader_}),
       members_(
-          {shared.settings(), shared.store(), shared.stripes(), shared.primaries(), shared.clock(),
-           shared.cluster(), shared.time(), shared.leases(), shared.hints(), shared.flushes(),
-           shared.decisions(), shared.roster(), shared.requested_change(), shared.guard()},
+          {shared.settings(), shared.store(), shared.stripes(), shared.clock(), shared.cluster(),
+           shared.time(), shared.leases(), shared.hints(), shared.flushes(), shared.decisions(),
+           shared.roster(), shared.requested_change(), shared.guard(), rounds_, holder_},
           displaced_keys_, shared.stored_vote()),
       seeker_({shared.store(), shared.cluster(), shared.guard(), members_, shared.settings().rules},
               seed),
@@ -173,11 +174,10 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
                 seed),
       link_watcher_({shared.settings(), shared.cluster(), shared.timeout_extension(), timings_}),
       remover_({shared.cluster(), shared.known_nodes(), members_}),
-      broadcast_(loop),
       roster_changes_({shared.settings(), shared.store(), shared.stripes(), shared.clock(),
-                       shared.roster(), loader_, router_, seeker_, broadcast_}),
+                       shared.roster(), loader_, router_, seeker_, rounds_}),
       script_library_({shared.store(), shared.clock(), shared.roster(), shared.scripts(),
-                       shared.slow_scripts(), broadcast_, roster_changes_}),
+                       shared.slow_scripts(), rounds_, roster_changes_}),
       announcer_(shared.channels(), loop, shared.changes().life()),
       publisher_(shared.channels(), loop),
       search_(std::make_unique<SearchService>(SearchDeps{shared.settings(),
@@ -196,6 +196,7 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
                                                          shared.indexes(),
                                                          ids_,
                                                          waits_,
+                                                         rounds_,
                                                          loader_,
                                                          timings_,
                                                          own_copy_,
@@ -204,6 +205,7 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
                                                          roster_changes_},
                                               loop)) {
   if (loop == 0) RestoreInterests(shared.channels(), shared.cluster(), shared.store());
+  FollowHolds(0);  // those that were stored
 }
 
 Node::~Node() = default;

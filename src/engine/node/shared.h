@@ -12,7 +12,6 @@
 #include <string_view>
 
 #include "channels/channel_directory.h"
-#include "loop/global_lock_table.h"
 #include "maintenance/contacts.h"
 #include "maintenance/hint_holders.h"
 #include "message/link_backlog.h"
@@ -22,6 +21,7 @@
 #include "replica/changes.h"
 #include "replica/hints.h"
 #include "replica/leases.h"
+#include "request/holds.h"
 #include "request/internal_commands.h"
 #include "request/settings.h"
 #include "rollback/rollback_guard.h"
@@ -99,7 +99,7 @@ class Shared {
   LeaseKeeper& lease_keeper() { return lease_keeper_; }
   EventFeed& events() { return events_; }
   FlushWatermarks& flushes() { return flushes_; }
-  GlobalLockTable& lock_table() { return lock_table_; }
+  Holds& holds() { return holds_; }
   CurrentRoster& roster() { return roster_; }
   CallMaker& calls() { return calls_; }
   Primaries& primaries() { return primaries_; }
@@ -146,8 +146,8 @@ class Shared {
   const std::string stored_vote_;
   LeaseKeeper lease_keeper_;
   EventFeed events_;
+  Holds holds_;
   FlushWatermarks flushes_;
-  GlobalLockTable lock_table_;
   CurrentRoster roster_;
   CallMaker calls_;
   Primaries primaries_;

@@ -7,9 +7,8 @@
 
 namespace kindred {
 
-bool IsHeldByFlush(const DatabaseHolds& holds, const Rules& rules,
-                   std::span<CachedRecord* const> entries) {
-  const uint16_t dbs = holds.dbs();
+bool IsHeldByFlush(const Holds& holds, const Rules& rules, std::span<CachedRecord* const> entries) {
+  const uint16_t dbs = holds.flushed_dbs();
   if (dbs == 0 || Sabotaged(rules.hold_writes)) return false;
   return std::ranges::any_of(entries, [dbs](const CachedRecord* entry) {
     return (dbs & BitOfDb(DbOf(entry->key()))) != 0;

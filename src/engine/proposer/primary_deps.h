@@ -6,7 +6,7 @@
 #include "replica/changes.h"
 #include "replica/hints.h"
 #include "replica/leases.h"
-#include "request/database_holds.h"
+#include "request/holds.h"
 #include "request/settings.h"
 #include "script/scripts.h"
 #include "state/cache_generations.h"
@@ -36,7 +36,7 @@ struct PrimaryDeps {
   Leases& leases;
   LeaseKeeper& lease_keeper;
   Hints& hints;
-  const DatabaseHolds& holds;
+  const Holds& holds;
   Decisions& decisions;
   const CallMaker& calls;
   Scripts& scripts;

@@ -54,6 +54,16 @@ uint64_t TimeOfDecision(std::string_view decision) {
   return numbers.has_value() ? (*numbers)[1] + (*numbers)[3] : 0;
 }
 
+std::string DoneWithWatermark(uint64_t watermark) { return fmt::format("done@{:x}", watermark); }
+
+uint64_t WatermarkOfDecision(std::string_view value) {
+  constexpr std::string_view kHead = "done@";
+  uint64_t watermark = 0;
+  if (value.starts_with(kHead))
+    std::from_chars(value.data() + kHead.size(), value.data() + value.size(), watermark, 16);
+  return watermark;
+}
+
 std::string DoneExcusing(uint64_t epoch, std::span<const uint64_t> members) {
   std::string value = members.empty() ? "done" : fmt::format("done {:x}: ", epoch);
   for (const uint64_t member : members) value += fmt::format("{:x} ", member);

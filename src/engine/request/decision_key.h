@@ -29,7 +29,11 @@ uint64_t TimeOfDecision(std::string_view decision);
 // What a decision holds after a commit. It may *excuse* members, by their NumberOfNode: in that
 // dealt epoch they are no replica of any share, so its collection does not wait for them.
 //
-//   done := "done" [" " epoch ":" (" " member)+ " "]
+// That of a flush has its watermark.
+//
+//   done := "done" [" " epoch ":" (" " member)+ " "] | "done@" watermark
+std::string DoneWithWatermark(uint64_t watermark);
+uint64_t WatermarkOfDecision(std::string_view value);  // 0: it has none
 std::string DoneExcusing(uint64_t epoch, std::span<const uint64_t> members);
 inline bool SaysDone(std::string_view value) { return value.starts_with("done"); }
 bool Excuses(std::string_view value, uint64_t epoch, uint64_t member);

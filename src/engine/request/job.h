@@ -26,7 +26,7 @@ struct JobResult {
   uint64_t after = 0;  // sequence: the reply may leave when that is durable
   std::string reply = {};
   Lookups lookups = {};
-  // If it was written as a group at LOCAL_QUORUM: see SiteBarrier::Group. Else 0.
+  // If it was written as a group at LOCAL_QUORUM: see routing/site_barrier.h. Else 0.
   uint64_t group_time = 0;
   bool is_recorded = false;  // see Forwarded
   Failure failure = {};      // if it is refused or unknown, and maybe if it is kNotHere

@@ -64,7 +64,7 @@ struct Request {
   uint8_t traced = 0;  // what a script is to report with its reply (script/script_trace.h)
   size_t reply_bytes_max = kNoReplyLimit;  // see Commands
 
-  // Not 0: the id that it gets if it is pending. Only the node sets it (node/held_requests.h).
+  // Not 0: the id that it gets if it is pending. Only the node sets it (hold/held_requests.h).
   uint64_t id = 0;
 
   // A compound has these in the place of `row`, `args` and `db`.

@@ -227,22 +227,32 @@ struct Rules {
   Rule hold_writes = true;     // primaries name no write between a flush's hold and its watermark
   Rule hold_clients = true;    // nor does a client's command begin
   Rule refuse_absent = true;   // replicas take no write of a member that may not hold
-  Rule repeat_lapsed = true;   // a flush is repeated if a write has outrun its watermark
+  Rule repeat_lapsed = true;   // without a commit record a flush is repeated after a lapse
   Rule flush_shares = true;    // no share is prepared after a flush that is later than its decision
   Rule flush_reads = true;     // a transaction does not read on both sides of a flush
   Rule watch_flushes = true;   // a flush fails a WATCH whose node may have missed a write
-  Rule drain_for_swap = true;  // commands end before any node swaps databases
-  Rule lock_to_flush = true;   // a script that flushes or swaps takes the global lock
-  Rule drain_for_lock = true;  // it waits for the commands that have begun
-  Rule lock_in_order = true;   // and for the scripts whose claims have lower names
-  Rule list_anew = true;       // it forgets the keys that it has listed without the lock
+  Rule lock_to_flush = true;   // a script that flushes or swaps runs under a barrier
+  Rule lock_in_order = true;   // it waits for the scripts whose holds have lower names
+  Rule list_anew = true;       // it forgets the keys that it has listed before that
   Rule list_doubtful = true;   // it lists a key whose delete is undecided
-  Rule check_lock = true;      // it does not commit once the lock may have lapsed
   Rule date_new_trees = true;  // a share with a new tree has a decision, which a flush can end
   Rule outlive_flush = true;   // a flush of one database drops no undecided write of another
   Rule drain_groups = true;    // it waits for groups in flight that also write another one
   Rule await_joiner = true;    // commands stay atomic while a joiner's links come up
   Rule split_key_once = true;  // a command that runs key by key writes a repeated key once
+
+  // Holds and barriers (hold/barrier.h, tests/sim/holds_test.cc).
+  Rule drain_commands = true;   // a hold waits for the commands that have begun
+  Rule abort_undrained = true;  // a barrier that cannot drain aborts
+  Rule decide_barriers = true;  // it takes effect only if its commit record says so
+  Rule learn_outcomes = true;   // a node whose hold lapses learns the outcome before it serves,
+  Rule store_holds = true;      // and so does one that restarts
+  Rule fence_reads = true;      // an absent member reads nothing from those that hold
+  Rule hold_paused = true;      // a write that was let in before a pause waits at its node
+  Rule spread_pauses = true;    // a node that returns hears of a pause
+  Rule pause_removals = true;   // nothing expires or is evicted during one
+  Rule name_missing = true;     // a pause that misses a member says so
+  Rule freeze_briefly = true;   // a change of the topology does not wait for slow writes
 
   // A node that returns (maintenance/return_tracker.h, tests/sim/return_test.cc).
   Rule notice_isolation = true;  // it catches up after an isolation, as after a start

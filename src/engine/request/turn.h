@@ -23,6 +23,7 @@ struct Turn {
   uint32_t loop = 0;
   uint64_t timeout_ms = 0;           // `request-timeout-ms`, which may change while the node runs
   bool is_expiry_suspended = false;  // see ExpirySuspensions (membership/roster.h)
+  bool are_clients_paused = false;   // then nothing is removed for its expiry, or evicted
 
   // The time by which keys and fields expire.
   uint64_t expiry_ms() const { return is_expiry_suspended ? 0 : time_ms; }

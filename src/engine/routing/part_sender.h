@@ -31,10 +31,10 @@ class KeyReader;
 // Keys are named by their places in Plan::all.
 struct Votes {
   std::vector<std::pair<size_t, Record>> records;
-  std::vector<SiteBarrier::Group> prepared;  // at LOCAL_QUORUM
-  uint64_t after = 0;                        // see JobResult
-  size_t bytes = 0;                          // of the answers
-  size_t yes_keys = 0;                       // of the shares that have voted yes
+  std::vector<SiteGroup> prepared;  // at LOCAL_QUORUM
+  uint64_t after = 0;               // see JobResult
+  size_t bytes = 0;                 // of the answers
+  size_t yes_keys = 0;              // of the shares that have voted yes
   // With one of the following, not all shares may have been sent.
   std::vector<size_t> conflicts;
   std::optional<JobResult> failure;

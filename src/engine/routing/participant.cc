@@ -164,7 +164,7 @@ bool Participant::TryPrepareShare(const Job& job, const Ballot& ballot, const Lo
 
 // It stands in for a lease read. During a flush only a job will do, as that waits for the flush.
 bool Participant::MayReadByQuorum(const Turn& turn) const {
-  return deps_.own_copy.UsesLeases(turn) && deps_.reader.deps().flushes.holds().dbs() == 0 &&
+  return deps_.own_copy.UsesLeases(turn) && deps_.reader.deps().flushes.held_dbs() == 0 &&
          !Sabotaged(deps_.settings.rules.validate_by_quorum);
 }
 

@@ -40,7 +40,6 @@ Router::Router(const Deps& deps)
     : deps_(deps),
       timeouts_(deps.settings, deps.cluster, deps.timeout_extension, deps.disk),
       routes_(deps.ids),
-      site_barrier_(deps.stripes, deps.loader, deps.ids),
       participant_(std::make_unique<Participant>(
           Participant::Deps{deps.settings, deps.stripes, deps.primaries, deps.ids, deps.loader,
                             deps.own_copy, deps.reader},
@@ -355,14 +354,12 @@ void Router::End(Route& route, JobResult&& result, const Turn& turn) {
 }
 
 void Router::EndWhenShown(Job&& job, JobResult&& result, const Turn& turn) {
-  const SiteBarrier::Group group{job.commands->keys.front(), std::exchange(result.group_time, 0)};
-  auto end = [then = std::move(job.then), result = std::move(result)](uint64_t after,
-                                                                      const Turn& later) mutable {
-    result.after = std::max(result.after, after);
+  const SiteGroup group{job.commands->keys.front(), std::exchange(result.group_time, 0)};
+  auto end = [then = std::move(job.then), result = std::move(result)](const Turn& later) mutable {
     then(std::move(result), later);
   };
-  site_barrier_.Await({&group, 1}, turn.DeadlineMs(deps_.settings.request_timeout_ms),
-                      std::move(end), turn);
+  AwaitSite(deps_.rounds, {&group, 1}, turn.DeadlineMs(deps_.settings.request_timeout_ms),
+            std::move(end), turn);
 }
 
 }  // namespace kindred

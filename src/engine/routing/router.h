@@ -69,6 +69,7 @@ class Router {
     InfoCounters& counters;
     JobIds& ids;
     Waits& waits;
+    Rounds& rounds;
     RecordLoader& loader;
     PeerTimings& timings;
     OwnCopy& own_copy;
@@ -106,7 +107,7 @@ class Router {
   Peer PrimaryOf(uint32_t vnode, const ClusterView& view) const;
 
   // Jobs pass it before they end, except the parts of a transaction, which show only later.
-  SiteBarrier& site_barrier() { return site_barrier_; }
+  Rounds& rounds() const { return deps_.rounds; }
 
   RequestTimeouts& timeouts() { return timeouts_; }
 
@@ -143,7 +144,6 @@ class Router {
   RequestTimeouts timeouts_;
   JobTable<Route> routes_;
   absl::btree_set<uint64_t> returned_;  // ids of those that are to be sent again
-  SiteBarrier site_barrier_;
   const std::unique_ptr<Participant> participant_;
   absl::flat_hash_map<Peer, uint64_t> silent_ms_;  // when each peer was found silent
 };

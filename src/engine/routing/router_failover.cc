@@ -176,7 +176,6 @@ void Router::OnTick(const Turn& turn) {
   }
   absl::erase_if(silent_ms_, [&](const auto& each) { return !IsSilent(each.first, turn); });
   SendReturned(turn);
-  site_barrier_.OnTick(turn);
 }
 
 }  // namespace kindred

@@ -1,14 +1,16 @@
 #include "routing/site_barrier.h"
 
 #include <algorithm>
-#include <mutex>
+#include <functional>
+#include <memory>
 #include <utility>
-#include <vector>
 
-#include "replica/replica.h"
+#include "message/record_messages.h"
 
 namespace kindred {
 namespace {
+
+constexpr uint64_t kAskSiteAgainMs = 200;
 
 // A replica that has not even received the group has nothing as late.
 bool ShowsGroup(const Tell& tell, uint64_t time) {
@@ -22,97 +24,36 @@ bool ShowsGroup(const Tell& tell, uint64_t time) {
          (item.flushed >= time || std::ranges::any_of(item.record.context, is_as_late));
 }
 
+bool IsSiteDone(uint32_t vnode, const Tally<Tell>& tally, const Turn& turn) {
+  const ReplicaSet* const site = turn.view->LocalReplicasOf(vnode);
+  PeerList shown;
+  for (const auto& [peer, tell] : tally.answers) shown.push_back(peer);
+  return site == nullptr || site->IsMajority(shown) || !site->IsMajority(turn.view->AliveOf(*site));
+}
+
 }  // namespace
 
-struct SiteBarrier::Waiter {
-  Then then;
-  size_t open = 0;  // polls
-  uint64_t since_ms = 0;
-  uint64_t deadline_ms = 0;
-  uint64_t after = 0;
-};
-
-struct SiteBarrier::Poll {
-  Poll(uint64_t its_id, Group its_group, uint32_t its_vnode, std::shared_ptr<Waiter> its_waiter)
-      : id(its_id), group(std::move(its_group)), vnode(its_vnode), waiter(std::move(its_waiter)) {}
-
-  const uint64_t id;
-  const Group group;
-  const uint32_t vnode;
-  const std::shared_ptr<Waiter> waiter;
-  PeerList shown;
-  uint64_t ask_at_ms = 0;
-};
-
-SiteBarrier::SiteBarrier(Stripes& stripes, RecordLoader& loader, JobIds& ids)
-    : stripes_(stripes), loader_(loader), polls_(ids) {}
-SiteBarrier::~SiteBarrier() = default;
-
-void SiteBarrier::Await(std::span<const Group> groups, uint64_t deadline_ms, Then then,
-                        const Turn& turn) {
-  if (groups.empty()) return then(0, turn);
-  const auto waiter =
-      std::make_shared<Waiter>(Waiter{std::move(then), groups.size(), turn.now_ms, deadline_ms});
-  for (const Group& group : groups) {
-    Poll& poll = polls_.Add(group, turn.view->VnodeOfRecordKey(group.key), waiter);
-    AskSite(poll, turn);
-    EndIfOver(poll, turn);
+void AwaitSite(Rounds& rounds, std::span<const SiteGroup> groups, uint64_t deadline_ms,
+               const Waits::Then& then, const Turn& turn) {
+  if (groups.empty()) return then(turn);
+  const auto end = [then, open = std::make_shared<size_t>(groups.size())](Tally<Tell>&&,
+                                                                          const Turn& later) {
+    if (--*open == 0) then(later);
+  };
+  for (const SiteGroup& group : groups) {
+    const uint32_t vnode = turn.view->VnodeOfRecordKey(group.key);
+    Round<Tell> round{.terms = {.deadline_ms = deadline_ms, .again_ms = kAskSiteAgainMs},
+                      .then = end};
+    if (const ReplicaSet* const site = turn.view->LocalReplicasOf(vnode)) {
+      round.terms.peers = {site->begin(), site->end()};
+      round.question = Asking(Ask{.items = {{group.key}}, .of_epoch = site->epoch()});
+    }
+    round.counts = [time = group.time](Peer, const Tell& tell, const Turn&) {
+      return ShowsGroup(tell, time);
+    };
+    round.is_enough = std::bind_front(IsSiteDone, vnode);
+    rounds.Begin(std::move(round), turn);
   }
-}
-
-// An answer holds a whole record, so the pauses grow.
-void SiteBarrier::AskSite(Poll& poll, const Turn& turn) {
-  const ReplicaSet* const site = turn.view->LocalReplicasOf(poll.vnode);
-  if (site == nullptr || turn.now_ms < poll.ask_at_ms) return;
-  poll.ask_at_ms = turn.now_ms + (turn.now_ms - poll.waiter->since_ms) / 3;
-  Ask ask;
-  ask.id = poll.id;
-  ask.of_epoch = site->epoch();
-  ask.items.push_back({poll.group.key, {}});
-  for (Peer peer : turn.view->ReachableOf(*site)) {
-    if (poll.shown.Has(peer)) continue;
-    peer == kSelf ? AskSelf(poll, ask) : turn.out->sends.push_back({peer, turn.loop, ask});
-  }
-}
-
-// A record that has to be loaded is found by a later poll.
-void SiteBarrier::AskSelf(Poll& poll, const Ask& ask) {
-  Stripe& stripe = stripes_.OfVnode(poll.vnode);
-  std::lock_guard lock(stripe.mutex());
-  CachedRecord* const entry = stripe.Find(poll.group.key);
-  if (entry == nullptr) return loader_.Load(stripe, poll.group.key);
-  const Answered answered = OnAsk(stripe, std::span(&entry, 1), ask);
-  if (!ShowsGroup(answered.message.Get<Tell>(), poll.group.time)) return;
-  poll.shown.push_back(kSelf);
-  poll.waiter->after = std::max(poll.waiter->after, answered.after);
-}
-
-bool SiteBarrier::OnTell(Peer from, const Tell& tell, const Turn& turn) {
-  Poll* const poll = polls_.Find(tell.id);
-  if (poll == nullptr) return false;
-  const bool is_awaited = turn.view->ReplicasOf(poll->vnode).Has(from) && !poll->shown.Has(from);
-  if (is_awaited && ShowsGroup(tell, poll->group.time)) poll->shown.push_back(from);
-  EndIfOver(*poll, turn);
-  return true;
-}
-
-void SiteBarrier::OnTick(const Turn& turn) {
-  std::vector<uint64_t> ids;
-  for (const auto& [id, poll] : polls_) ids.push_back(id);
-  for (uint64_t id : ids) {
-    AskSite(polls_.At(id), turn);
-    EndIfOver(polls_.At(id), turn);
-  }
-}
-
-void SiteBarrier::EndIfOver(Poll& poll, const Turn& turn) {
-  const ReplicaSet* const site = turn.view->LocalReplicasOf(poll.vnode);
-  const bool waits = site != nullptr && !site->IsMajority(poll.shown) &&
-                     site->IsMajority(turn.view->AliveOf(*site)) &&
-                     turn.now_ms < poll.waiter->deadline_ms;
-  if (waits) return;
-  const std::shared_ptr<Waiter> waiter = polls_.Take(poll.id)->waiter;
-  if (--waiter->open == 0) waiter->then(waiter->after, turn);
 }
 
 }  // namespace kindred

@@ -6,6 +6,7 @@
 #include "loop/job_ids.h"
 #include "loop/peer_timings.h"
 #include "loop/record_loader.h"
+#include "loop/rounds.h"
 #include "loop/waits.h"
 #include "primary/primaries.h"
 #include "repair/pacer.h"
@@ -35,6 +36,7 @@ struct SearchDeps {
   Indexes& indexes;
   JobIds& ids;
   Waits& waits;
+  Rounds& rounds;
   RecordLoader& loader;
   const PeerTimings& timings;
   OwnCopy& own_copy;

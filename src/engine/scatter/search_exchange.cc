@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "base/check.h"
-
 namespace kindred {
 
 namespace {
@@ -28,36 +26,51 @@ const SearchExchange::VnodesByPeer& SearchExchange::Primaries(const ClusterView&
 
 void SearchExchange::Ask(Peer primary, SearchAsk ask, std::shared_ptr<const search::Search> search,
                          Then then, const Turn& turn) {
-  CHECK(!asked_.contains(ask.id));
   const Peer hop = turn.view->FirstHopTo(primary);
-  if (!turn.view->link_up(hop)) return then({ask.id, SearchTell::What::kAskAgain}, 0, turn);
-  const uint64_t ceiling_ms =
-      ask.timeout_ms + deps_.node.settings.request_timeouts_max * turn.timeout_ms;
-  Asked& asked = asked_[ask.id] = {hop, std::move(then), turn.DeadlineMs(ceiling_ms),
-                                   turn.view->refuses_writes(hop), nullptr};
+  const uint64_t deadline_ms =
+      turn.DeadlineMs(ask.timeout_ms + deps_.node.settings.request_timeouts_max * turn.timeout_ms);
   if (hop != kSelf) {
     ask.relay_to = hop == primary ? 0 : turn.view->NumberOf(primary);
-    return turn.out->sends.push_back({hop, turn.loop, std::move(ask)});
+    return AskPeer(hop, std::move(ask), deadline_ms, std::move(then), turn);
   }
-  if (ask.vnodes.empty()) return End(TellOfCursor(deps_.node.indexes, ask, turn), 0, turn);
+  if (ask.vnodes.empty()) return then(TellOfCursor(deps_.node.indexes, ask, turn), 0, turn);
   const auto end = [this](SearchTell&& tell, uint64_t after, const Turn& later) {
     End(std::move(tell), after, later);
   };
-  const auto own = std::make_shared<PrimarySearch>(deps_, std::move(ask), std::move(search), end);
-  asked.own = own;
-  own->Begin(turn);
+  const uint64_t id = ask.id;
+  const auto search_here =
+      std::make_shared<PrimarySearch>(deps_, std::move(ask), std::move(search), end);
+  own_[id] = {search_here, std::move(then), deadline_ms};
+  search_here->Begin(turn);
+}
+
+// The answer of a peer whose disk fails meanwhile would wait for a sync.
+void SearchExchange::AskPeer(Peer peer, SearchAsk ask, uint64_t deadline_ms, Then then,
+                             const Turn& turn) {
+  const uint64_t id = ask.id;
+  Round<SearchTell> round{{.peers = {peer}, .deadline_ms = deadline_ms, .id = id},
+                          Asking(std::move(ask))};
+  round.is_enough = [peer, refused = turn.view->refuses_writes(peer)](const auto&,
+                                                                      const Turn& later) {
+    return !refused && later.view->refuses_writes(peer);
+  };
+  round.then = [peer, id, then = std::move(then)](Tally<SearchTell>&& tally, const Turn& later) {
+    tally.answers.try_emplace(peer, SearchTell{id, SearchTell::What::kAskAgain});
+    then(std::move(tally.answers[peer]), 0, later);
+  };
+  deps_.node.rounds.Begin(std::move(round), turn);
 }
 
 void SearchExchange::Cancel(uint64_t id) {
-  const auto asked = asked_.extract(id);
-  if (asked && asked.mapped().own != nullptr) asked.mapped().own->Cancel();
+  deps_.node.rounds.Cancel(id);
+  if (const auto own = own_.extract(id)) own.mapped().search->Cancel();
 }
 
 void SearchExchange::End(SearchTell&& tell, uint64_t after, const Turn& turn) {
-  const auto asked = asked_.extract(tell.id);
-  if (!asked) return;
-  if (asked.mapped().own != nullptr) asked.mapped().own->Cancel();
-  asked.mapped().then(std::move(tell), after, turn);
+  const auto own = own_.extract(tell.id);
+  if (!own) return;
+  own.mapped().search->Cancel();
+  own.mapped().then(std::move(tell), after, turn);
 }
 
 // A relay passes a question on only once.
@@ -74,34 +87,13 @@ void SearchExchange::OnAsk(Peer from, LinkId link, SearchAsk&& ask, const Turn& 
   Ask(*primary, std::move(ask), nullptr, answer, turn);
 }
 
-void SearchExchange::OnTell(Peer from, SearchTell&& tell, const Turn& turn) {
-  const auto asked = asked_.find(tell.id);
-  if (asked != asked_.end() && asked->second.peer == from) End(std::move(tell), 0, turn);
-}
-
-void SearchExchange::GiveUpIf(absl::FunctionRef<bool(const Asked&)> is_lost, const Turn& turn) {
-  std::vector<uint64_t> lost;
-  for (const auto& [id, asked] : asked_) {
-    if (is_lost(asked)) lost.push_back(id);
-  }
-  for (uint64_t id : lost) End({id, SearchTell::What::kAskAgain}, 0, turn);
-}
-
-void SearchExchange::OnLinkDown(Peer peer, const Turn& turn) {
-  GiveUpIf([peer](const Asked& asked) { return asked.peer == peer; }, turn);
-}
-
-// The answer of a peer whose disk has failed since would wait for a sync.
 void SearchExchange::OnTick(const Turn& turn) {
-  for (const auto& [id, asked] : asked_) {
-    if (asked.own != nullptr) asked.own->OnTick(turn);
+  std::vector<uint64_t> late;
+  for (const auto& [id, own] : own_) {
+    own.search->OnTick(turn);
+    if (turn.now_ms >= own.deadline_ms) late.push_back(id);
   }
-  const auto is_lost = [&](const Asked& asked) {
-    const bool is_away = !turn.view->alive(asked.peer) ||
-                         (turn.view->refuses_writes(asked.peer) && !asked.refused_writes);
-    return (asked.peer != kSelf && is_away) || turn.now_ms >= asked.deadline_ms;
-  };
-  GiveUpIf(is_lost, turn);
+  for (const uint64_t id : late) End({id, SearchTell::What::kAskAgain}, 0, turn);
 }
 
 }  // namespace kindred

@@ -31,24 +31,20 @@ class SearchExchange {
   void Cancel(uint64_t id);
 
   void OnAsk(Peer from, LinkId link, SearchAsk&& ask, const Turn& turn);
-  void OnTell(Peer from, SearchTell&& tell, const Turn& turn);
-  void OnLinkDown(Peer peer, const Turn& turn);
   void OnTick(const Turn& turn);
 
  private:
-  struct Asked {
-    Peer peer = kSelf;  // that it was sent to
+  struct OwnSearch {
+    std::shared_ptr<PrimarySearch> search;
     Then then;
     uint64_t deadline_ms = 0;
-    bool refused_writes = false;         // the peer did so then
-    std::shared_ptr<PrimarySearch> own;  // with kSelf
   };
 
+  void AskPeer(Peer peer, SearchAsk ask, uint64_t deadline_ms, Then then, const Turn& turn);
   void End(SearchTell&& tell, uint64_t after, const Turn& turn);
-  void GiveUpIf(absl::FunctionRef<bool(const Asked&)> is_lost, const Turn& turn);
 
   const PrimarySearch::Deps deps_;
-  std::map<uint64_t, Asked> asked_;
+  std::map<uint64_t, OwnSearch> own_;
   VnodesByPeer primaries_;
   uint64_t view_version_ = 0;  // of those
 };

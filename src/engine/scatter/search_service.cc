@@ -108,10 +108,6 @@ void SearchService::OnAsk(Peer from, LinkId link, SearchAsk&& ask, const Turn& t
   exchange_->OnAsk(from, link, std::move(ask), turn);
 }
 
-void SearchService::OnTell(Peer from, SearchTell&& tell, const Turn& turn) {
-  exchange_->OnTell(from, std::move(tell), turn);
-}
-
 void SearchService::OnAsk(LinkId link, const StampAsk& ask, const Turn& turn) {
   if (ask.items.size() > turn.topology().vnode_count()) return;
   Answered answered = TellStamps(deps_, ask, *turn.view);
@@ -133,10 +129,7 @@ void SearchService::OnNews(Peer from, const IndexerNews& news, const Turn& turn)
     indexer_->back_pressure().OnNews(from, news, turn.now_ms);
 }
 
-void SearchService::OnLinkDown(Peer peer, const Turn& turn) {
-  checks_->OnLinkDown(peer, turn);
-  exchange_->OnLinkDown(peer, turn);
-}
+void SearchService::OnLinkDown(Peer peer, const Turn& turn) { checks_->OnLinkDown(peer, turn); }
 
 void SearchService::OnTick(const Turn& turn) {
   if (indexer_ != nullptr) {

@@ -35,7 +35,6 @@ class SearchService {
   void Abandon(uint64_t id);
 
   void OnAsk(Peer from, LinkId link, SearchAsk&& ask, const Turn& turn);
-  void OnTell(Peer from, SearchTell&& tell, const Turn& turn);
   void OnAsk(LinkId link, const StampAsk& ask, const Turn& turn);
   void OnTell(Peer from, StampTell&& tell, const Turn& turn);
   // False: it answers anti-entropy.

@@ -153,7 +153,8 @@ void ClusterSnapshot::ReadDigests(const Turn& turn) {
 void ClusterSnapshot::Gather(const std::vector<SnapshotRead>& reads, Step next, const Turn& turn) {
   open_reads_ = reads.size() * nodes_.size();
   if (open_reads_ == 0) return (this->*next)(turn);
-  for (Peer peer : nodes_) {
+  // A node that cannot be asked is dropped at once.
+  for (Peer peer : std::set(nodes_)) {
     for (const SnapshotRead& read : reads) GatherFrom(peer, read, next, turn);
   }
 }

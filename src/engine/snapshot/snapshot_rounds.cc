@@ -2,7 +2,6 @@
 
 #include <memory>
 #include <utility>
-#include <vector>
 
 namespace kindred {
 namespace {
@@ -12,28 +11,22 @@ constexpr uint64_t kSnapshotAnswerMs = 10'000;
 
 }  // namespace
 
-SnapshotRounds::SnapshotRounds(const Deps& deps) : deps_(deps) {}
-
-template <typename Question>
-void SnapshotRounds::Begin(Round round, Question question, const Turn& turn) {
-  std::erase_if(round.open, [&](Peer peer) { return peer != kSelf && !turn.view->responds(peer); });
-  question.id = deps_.ids.Next();
-  const std::set<Peer>& open = rounds_.emplace(question.id, std::move(round)).first->second.open;
-  for (Peer peer : open) {
-    if (peer != kSelf) turn.out->sends.push_back({peer, turn.loop, question});
-  }
-  if (open.contains(kSelf)) OnAsk(0, question, turn);
+void SnapshotRounds::Begin(Round<SnapshotTell> round, Then then, const Turn& turn) {
+  round.then = [then = std::move(then)](Tally<SnapshotTell>&& tally, const Turn& later) {
+    then(std::move(tally.answers), later);
+  };
+  deps_.rounds.Begin(std::move(round), turn);
 }
 
 void SnapshotRounds::Ask(const std::set<Peer>& peers, SnapshotFreeze freeze, Then then,
                          const Turn& turn) {
   const uint64_t ms = freeze.thaws ? kSnapshotAnswerMs : deps_.held.frozen_ms_max() / 2;
-  Begin({peers, turn.now_ms + ms, std::move(then)}, freeze, turn);
+  Begin({{peers, turn.now_ms + ms}, Asking(freeze)}, std::move(then), turn);
 }
 
 void SnapshotRounds::Ask(const std::set<Peer>& peers, SnapshotRead read, Then then,
                          const Turn& turn) {
-  Begin({peers, turn.now_ms + kSnapshotAnswerMs, std::move(then)}, std::move(read), turn);
+  Begin({{peers, turn.now_ms + kSnapshotAnswerMs}, Asking(std::move(read))}, std::move(then), turn);
 }
 
 void SnapshotRounds::Tell(const std::set<Peer>& peers, const SnapshotKeep& keep, const Turn& turn) {
@@ -50,7 +43,8 @@ void SnapshotRounds::OnAsk(LinkId link, const SnapshotFreeze& freeze, const Turn
   HeldSnapshots& held = deps_.held;
   const bool ok =
       freeze.thaws ? held.Thaw(freeze.snapshot) : held.Freeze(freeze.snapshot, turn.now_ms);
-  Answer(link, {freeze.id, ok && freeze.epoch == turn.view->epoch()}, turn);
+  turn.out->answers.push_back(
+      {link, 0, SnapshotTell{freeze.id, ok && freeze.epoch == turn.view->epoch()}});
 }
 
 void SnapshotRounds::OnAsk(LinkId link, const SnapshotRead& read, const Turn& turn) {
@@ -58,43 +52,9 @@ void SnapshotRounds::OnAsk(LinkId link, const SnapshotRead& read, const Turn& tu
   deps_.waits.UntilComputed([&held = deps_.held, read, tell] { *tell = held.Read(read); },
                             [this, link, tell](const Turn& then) {
                               tell->pace = deps_.pacer.NoteActivity();
-                              Answer(link, std::move(*tell), then);
+                              then.out->answers.push_back({link, 0, std::move(*tell)});
                             },
                             turn);
-}
-
-void SnapshotRounds::Answer(LinkId link, SnapshotTell&& tell, const Turn& turn) {
-  if (link == 0) return OnTell(kSelf, std::move(tell), turn);
-  turn.out->answers.push_back({link, 0, std::move(tell)});
-}
-
-void SnapshotRounds::OnTell(Peer from, SnapshotTell&& tell, const Turn& turn) {
-  const auto found = rounds_.find(tell.id);
-  if (found == rounds_.end() || found->second.open.erase(from) == 0) return;
-  found->second.answers[from] = std::move(tell);
-  if (found->second.open.empty()) End(found->first, turn);
-}
-
-void SnapshotRounds::End(uint64_t id, const Turn& turn) {
-  Round round = std::move(rounds_.extract(id).mapped());
-  round.then(std::move(round.answers), turn);
-}
-
-void SnapshotRounds::OnLinkDown(Peer peer) {
-  for (auto& [id, round] : rounds_) round.open.erase(peer);
-}
-
-void SnapshotRounds::OnTick(const Turn& turn) {
-  if (turn.loop == 0) deps_.held.OnTick(turn.now_ms);
-  std::vector<uint64_t> over;
-  for (auto& [id, round] : rounds_) {
-    std::erase_if(round.open,
-                  [&](Peer peer) { return peer != kSelf && !turn.view->responds(peer); });
-    const bool is_late =
-        turn.now_ms >= round.deadline_ms + deps_.timeout_extension.MoreMs(turn.now_ms);
-    if (round.open.empty() || is_late) over.push_back(id);
-  }
-  for (uint64_t id : over) End(id, turn);
 }
 
 }  // namespace kindred

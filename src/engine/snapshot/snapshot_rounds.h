@@ -10,11 +10,10 @@
 #include <map>
 #include <set>
 
-#include "loop/job_ids.h"
+#include "loop/rounds.h"
 #include "loop/waits.h"
 #include "repair/pacer.h"
 #include "snapshot/held_snapshots.h"
-#include "state/timeout_extension.h"
 
 namespace kindred {
 
@@ -26,12 +25,11 @@ class SnapshotRounds {
   // All of them outlive it.
   struct Deps {
     HeldSnapshots& held;
-    const TimeoutExtension& timeout_extension;
     Pacer& pacer;
-    JobIds& ids;
+    Rounds& rounds;
     Waits& waits;
   };
-  explicit SnapshotRounds(const Deps& deps);
+  explicit SnapshotRounds(const Deps& deps) : deps_(deps) {}
 
   // `then` is called, maybe at once, when each peer has answered or failed, or the time is over.
   void Ask(const std::set<Peer>& peers, SnapshotFreeze freeze, Then then, const Turn& turn);
@@ -40,28 +38,13 @@ class SnapshotRounds {
 
   Pacer& pacer() { return deps_.pacer; }
 
-  // Link 0: this node asks itself.
   void OnAsk(LinkId link, const SnapshotFreeze& freeze, const Turn& turn);
   void OnAsk(LinkId link, const SnapshotRead& read, const Turn& turn);
-  void OnTell(Peer from, SnapshotTell&& tell, const Turn& turn);
-  void OnLinkDown(Peer peer);
-  void OnTick(const Turn& turn);
 
  private:
-  struct Round {
-    std::set<Peer> open;
-    uint64_t deadline_ms = 0;
-    Then then;
-    Answers answers = {};
-  };
-
-  template <typename Question>
-  void Begin(Round round, Question question, const Turn& turn);
-  void Answer(LinkId link, SnapshotTell&& tell, const Turn& turn);
-  void End(uint64_t id, const Turn& turn);
+  void Begin(Round<SnapshotTell> round, Then then, const Turn& turn);
 
   const Deps deps_;
-  std::map<uint64_t, Round> rounds_;
 };
 
 }  // namespace kindred

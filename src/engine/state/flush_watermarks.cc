@@ -41,7 +41,7 @@ FlushWatermarks::FlushedUpTo FlushWatermarks::Flush(uint16_t dbs, std::optional<
   deps_.clock.Hear(watermark, now_ms);
   // Before the long part, during which a hold may lapse.
   for (uint8_t db : behind) {
-    flush_clocks_[db] = holds_.LatestOf(db).value_or(clock);
+    flush_clocks_[db] = deps_.holds.LatestOf(db).value_or(clock);
     result.clock = std::max(result.clock, flush_clocks_[db]);
     counts_[db] = count() + 1;
   }
@@ -59,21 +59,9 @@ FlushWatermarks::FlushedUpTo FlushWatermarks::Flush(uint16_t dbs, std::optional<
   return result;
 }
 
-uint64_t FlushWatermarks::Hold(uint64_t name, DatabaseHolds::Hold hold) {
-  const uint16_t dbs = hold.dbs;
-  holds_.Set(name, std::move(hold));
-  // A loop that has not seen the hold names or takes its write before it unlocks the stripe.
-  for (uint32_t i = 0; i < deps_.stripes.size(); ++i) {
-    const std::lock_guard passed(deps_.stripes[i].mutex());
-  }
-  const uint64_t clock = deps_.clock.last();
-  holds_.NoteClock(dbs, clock);
-  return clock;
-}
-
 // In this order, because a hold ends after its flush.
 uint16_t FlushWatermarks::HeldOrFlushedSince(uint32_t count) const {
-  uint16_t dbs = holds_.dbs();
+  uint16_t dbs = held_dbs();
   for (uint8_t db = 0; db < Stripe::kDatabases; ++db) {
     if (counts_[db] > count) dbs |= BitOfDb(db);
   }

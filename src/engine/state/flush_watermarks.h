@@ -1,5 +1,5 @@
 // The time up to which FLUSHDB and FLUSHALL have ended the versions of each database
-// (coordinator/keyspace.h).
+// (hold/flusher.h).
 //
 // Any thread. One flush runs at a time, and takes the locks of all stripes under its own.
 #ifndef KINDRED_STATE_FLUSH_WATERMARKS_H_
@@ -13,7 +13,7 @@
 
 #include "base/mutex.h"
 #include "replica/hints.h"
-#include "request/database_holds.h"
+#include "request/holds.h"
 #include "request/turn.h"
 #include "state/dot_clock.h"
 #include "state/event_feed.h"
@@ -32,6 +32,7 @@ class FlushWatermarks {
     DotClock& clock;
     Hints& hints;
     EventFeed& events;
+    const Holds& holds;
   };
   FlushWatermarks(const Deps& deps, const Identity& identity);
 
@@ -45,11 +46,7 @@ class FlushWatermarks {
   };
   // Without `time` it uses a new timestamp, which suits a single node.
   FlushedUpTo Flush(uint16_t dbs, std::optional<uint64_t> time, uint64_t now_ms);
-  // Begins a hold. Returns an upper bound of the dots that this node has issued or accepted.
-  // REQUIRES: no stripe's lock is held.
-  uint64_t Hold(uint64_t name, DatabaseHolds::Hold hold);
-  DatabaseHolds& holds() { return holds_; }
-  const DatabaseHolds& holds() const { return holds_; }
+  uint16_t held_dbs() const { return deps_.holds.flushed_dbs(); }
   // A peer knows of a flush. REQUIRES: no stripe's lock is held.
   void Learn(uint8_t db, uint64_t time, const Turn& turn);
 
@@ -74,7 +71,6 @@ class FlushWatermarks {
   std::array<std::atomic<uint64_t>, Stripe::kDatabases + 1> flushed_{};  // the own one's stays 0
   std::atomic<uint32_t> flushes_{0};
   std::array<std::atomic<uint32_t>, Stripe::kDatabases> counts_{};  // after their last flushes
-  DatabaseHolds holds_;
   Mutex mutex_;
   std::array<uint64_t, Stripe::kDatabases> flush_clocks_ GUARDED_BY(mutex_){};
   std::array<Received, Stripe::kDatabases> received_ GUARDED_BY(mutex_){};

@@ -1,9 +1,16 @@
 // CLIENT: what changes how clients are served.
 #include <algorithm>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
 
 #include "base/number.h"
 #include "clients/session_errors.h"
 #include "command/handler_tools.h"
+#include "fmt/format.h"
+#include "hold/client_pause.h"
+#include "hold/previous_release.h"
 #include "resp/errors.h"
 #include "server/arguments.h"
 #include "server/client_filters.h"
@@ -15,17 +22,9 @@
 namespace kindred {
 namespace {
 
-// Of answers that are numbers of clients.
-size_t SumOfMemberAnswers(Session& session) {
-  size_t sum = 0;
-  for (const auto& [peer, count] : session.TakeMemberAnswers())
-    sum += static_cast<size_t>(ParseInt64(count).value_or(0));
-  return sum;
-}
-
 // On the standalone port the cluster is one server, so success has to hold for every node.
 bool MissesNodes(const Session& session) {
-  return session.face() == Face::kPlain && session.silent_members() > 0;
+  return session.face() == Face::kPlain && !session.silent_members().empty();
 }
 
 absl::StatusOr<ParsedClientFilter> ParseKill(Server& server, Args args, uint64_t me,
@@ -46,72 +45,76 @@ std::string KillForMember(Server& server, Args args, Peer, uint64_t now_ms) {
   return std::to_string(parsed.ok() ? server.clients().Kill(parsed->filter, 0).others : 0);
 }
 
+// The reply waits for the commands that the killed clients have begun.
 void Kill(Session& session, Args args, ReplyWriter& reply, uint64_t now_ms) {
   const uint64_t me = session.client().id;
   const auto parsed = ParseKill(session.server(), args, me, now_ms);
   if (!parsed.ok()) return reply.Error(std::string(parsed.status().message()));
   const Clients::Killed killed = session.server().clients().Kill(parsed->filter, me);
   if (killed.self) session.CloseWhenAnswered();  // It still hears what came of it.
-  const size_t count = killed.others + (killed.self ? 1 : 0) + SumOfMemberAnswers(session);
+  MemberAnswers counts = session.TakeMemberAnswers();
+  counts[kSelf] = std::to_string(killed.others);
+  size_t count = killed.self ? 1 : 0;
+  std::set<Peer> nodes;
+  for (const auto& [peer, text] : counts) {
+    const auto there = static_cast<size_t>(ParseInt64(text).value_or(0));
+    count += there;
+    if (there > 0) nodes.insert(peer);
+  }
   const bool has_all =
       parsed->ids.empty() ? parsed->address.has_value() && count > 0 : count >= parsed->ids.size();
-  if (!has_all && MissesNodes(session)) {
-    reply.Error(NodesAreSilent(session.silent_members(), count));
-  } else if (args.size() > 3) {
-    reply.Integer(static_cast<int64_t>(count));
-  } else if (count > 0) {
-    reply.Simple("OK");
-  } else {
-    reply.Error(kNoSuchClient);
-  }
+  if (!has_all && MissesNodes(session))
+    return reply.Error(NodesAreSilent(session.silent_members().size(), count));
+  if (args.size() == 3 && count == 0) return reply.Error(kNoSuchClient);
+  const std::string text = args.size() == 3 ? "+OK\r\n" : fmt::format(":{}\r\n", count);
+  if (nodes.empty()) return reply.Raw(text);
+  session.GoOnAtNode([&node = session.node(), nodes, text](std::string* out, uint64_t later_ms) {
+    return node.ReplyWhenDrained(nodes, text, out, later_ms);
+  });
 }
 
-void BeginPause(Pause& pause, Args args, ReplyWriter& reply, uint64_t now_ms) {
+// Of CLIENT PAUSE or UNPAUSE. Nothing: it has written an error.
+std::optional<ClientPause> ParsePause(Args args, ReplyWriter& reply, uint64_t now_ms) {
+  if (args.size() == 2) return ClientPause();
+  const bool is_write = args.size() == 4 && SameWord(args[3], "write");
   uint64_t timeout_ms = 0;
-  Pause::What what = Pause::What::kAll;
-  if (args.size() > 4) return reply.Error(SubcommandSyntax(args[1], "CLIENT"));
-  if (args.size() == 4 && SameWord(args[3], "write")) {
-    what = Pause::What::kWrites;
-  } else if (args.size() == 4 && !SameWord(args[3], "all")) {
+  if (args.size() > 4) {
+    reply.Error(SubcommandSyntax(args[1], "CLIENT"));
+  } else if (args.size() == 4 && !is_write && !SameWord(args[3], "all")) {
     reply.Error(kPauseMode);
-    return;
+  } else if (ExpectTimeoutMs(args[2], &timeout_ms, reply)) {
+    if (timeout_ms <= INT64_MAX - now_ms) return ClientPause{timeout_ms, !is_write};
+    reply.Error("ERR timeout is out of range");
   }
-  if (!ExpectTimeoutMs(args[2], &timeout_ms, reply)) return;
-  if (timeout_ms > INT64_MAX - now_ms) return reply.Error("ERR timeout is out of range");
-  pause.Begin(what, now_ms + timeout_ms, now_ms);
-  reply.Simple("OK");
-}
-
-void PauseClients(Session& session, Args args, ReplyWriter& reply, uint64_t now_ms) {
-  BeginPause(session.server().pause(), args, reply, now_ms);
+  return {};
 }
 
 // On the standalone port the cluster is one server.
+void PauseClients(Session& session, Args args, ReplyWriter& reply, uint64_t now_ms) {
+  std::optional<ClientPause> pause = ParsePause(args, reply, now_ms);
+  if (!pause.has_value()) return;
+  pause->stays_here = session.face() != Face::kPlain;
+  pause->connection = session.client().id;
+  pause->missing = session.silent_members();
+  session.GoOnAtNode([&node = session.node(), pause](std::string* out, uint64_t later_ms) {
+    return node.PauseClients(*pause, out, later_ms);
+  });
+}
+
+// This is how the previous release pauses, and is paused (hold/previous_release.h).
 std::optional<std::string> PauseQuestion(Session& session, Args args) {
-  if (session.face() != Face::kPlain) return {};
+  if (session.face() != Face::kPlain || !HasPreviousRelease(session.node().view())) return {};
   return ClientQuestion(args);
 }
 
 std::string PauseForMember(Server& server, Args args, Peer, uint64_t now_ms) {
   std::string answer;
   ReplyWriter reply(&answer, 2);
-  BeginPause(server.relayed_pause(), args, reply, now_ms);
+  if (const std::optional<ClientPause> pause = ParsePause(args, reply, now_ms)) {
+    Shared& shared = server.shared();
+    pause->TakeHere(shared.holds(), shared.clock().Name(now_ms), *shared.cluster().view(), now_ms);
+  }
   return answer;
-}
-
-void EndPauses(Server& server) {
-  server.pause().End();
-  server.relayed_pause().End();
-}
-
-void Unpause(Session& session, Args, ReplyWriter& reply, uint64_t) {
-  EndPauses(session.server());
-  reply.Simple("OK");
-}
-
-std::string UnpauseForMember(Server& server, Args, Peer, uint64_t) {
-  EndPauses(server);
-  return {};
 }
 
 // Neither OFF nor SKIP is answered.
@@ -185,7 +188,7 @@ void Unblock(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   const MemberAnswers answers = session.TakeMemberAnswers();
   if (HasAnswer(answers, kUnblocked)) return reply.Integer(1);
   if (HasAnswer(answers, kIsTrying)) return reply.Error(kClientIsBeingServed);
-  if (MissesNodes(session)) return reply.Error(NodesAreSilent(session.silent_members(), 0));
+  if (MissesNodes(session)) return reply.Error(NodesAreSilent(session.silent_members().size(), 0));
   reply.Integer(0);
 }
 
@@ -270,6 +273,7 @@ constexpr SessionCommand kClientControlCommands[] = {
              .complexity = "O(1)",
              .arguments = "timeout:integer [mode=WRITE|ALL]"},
      .run = PauseClients,
+     .after_all = true,
      .question = PauseQuestion,
      .for_member = PauseForMember},
     {.row = {.name = "client|unpause",
@@ -280,9 +284,9 @@ constexpr SessionCommand kClientControlCommands[] = {
              .since = "6.2.0",
              .group = "connection",
              .complexity = "O(N) for N paused clients"},
-     .run = Unpause,
+     .run = PauseClients,
      .question = PauseQuestion,
-     .for_member = UnpauseForMember},
+     .for_member = PauseForMember},
     {.row = {.name = "client|reply",
              .arity = 3,
              .flags = kControlAnyTime,

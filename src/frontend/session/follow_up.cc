@@ -23,10 +23,6 @@ std::vector<Waiters::Key> AwaitedKeysOf(const Waiters& waiters, const CommandRow
 
 }  // namespace
 
-bool IsClientScript(const CommandRow& row) {
-  return row.kind == RowKind::kScript && ScriptOf(row).empty();
-}
-
 bool FindsKeysToRead(const CommandRow& row) { return IsClientScript(row) || row.name == "sort_ro"; }
 
 FollowUp::FollowUp(Server& server, const CommandRow& row, Args args, uint8_t db, bool remembers,

@@ -21,8 +21,6 @@ namespace kindred {
 
 class Server;
 
-// EVAL, FCALL and their variants. MOVE runs as a script, too, but is none.
-bool IsClientScript(const CommandRow& row);
 // It may read keys that are not among its arguments.
 bool FindsKeysToRead(const CommandRow& row);
 

@@ -22,7 +22,6 @@
 #include "base/mutex.h"
 #include "clients/clients.h"
 #include "clients/monitors.h"
-#include "clients/pause.h"
 #include "clients/replica_roles.h"
 #include "clients/sentinel.h"
 #include "clients/slot_maps.h"
@@ -97,8 +96,6 @@ class Server {
   HotKeys& hot_keys() { return hot_keys_; }
   // CONFIG RESETSTAT.
   void ResetStatistics();
-  Pause& pause() { return pause_; }
-  Pause& relayed_pause() { return relayed_pause_; }  // By a client of another node.
   Loading& loading() { return loading_; }
   LastBackup& last_backup() { return last_backup_; }
   // Null: there is none. It is set before the loops run, and outlives them.
@@ -239,8 +236,6 @@ class Server {
   CommandLogs command_logs_;
   LatencyEvents latency_events_;
   Monitors monitors_;
-  Pause pause_;
-  Pause relayed_pause_;
   Loading loading_;
   RdbSaver* saver_ = nullptr;
   LastBackup last_backup_{shared_.store()};

@@ -75,7 +75,7 @@ Session::~Session() {
   server_.tracking().Leave(&client_);
   UnsubscribeFromAll();
   if (piped_reply_ != nullptr) piped_reply_->Close(BytePipe::State::kBroken);
-  node_.OnDisconnect(client_.id);
+  node_.OnDisconnect(client_.id, Killed());
   for (const uint64_t id : pipeline_.Abandon()) {
     if (admission_ != nullptr) admission_->Abandon(id);
   }
@@ -371,7 +371,9 @@ size_t Session::Run(std::string_view input, uint64_t now_ms) {
 }
 
 void Session::ChangeRoster(RosterChange change) {
-  roster_change_ = std::make_unique<RosterChange>(std::move(change));
+  at_node_ = [this, change = std::move(change)](std::string* reply, uint64_t now_ms) mutable {
+    return SubmitRosterChange(std::move(change), reply, now_ms);
+  };
 }
 
 }  // namespace kindred

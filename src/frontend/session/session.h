@@ -191,9 +191,12 @@ class Session final : private Pipeline::Owner {
   void HoldReplyUntil(uint64_t sequence) { reply_after_ = sequence; }
   // The handler writes no reply: that comes from the change, for which the next command waits.
   void ChangeRoster(RosterChange change);
+  // Likewise, from this call of the node, which follows the handler.
+  using AtNode = std::function<Submitted(std::string* reply, uint64_t now_ms)>;
+  void GoOnAtNode(AtNode at_node) { at_node_ = std::move(at_node); }
   // To the command's SessionCommand::question.
   MemberAnswers TakeMemberAnswers();
-  size_t silent_members() const { return silent_members_; }  // 0 if there was no question.
+  const std::set<Peer>& silent_members() const { return silent_members_; }  // To the question.
   // DEBUG SLEEP: the command is answered, and the next is run, when the time has come. For this
   // client only; others go on.
   void SleepUntil(uint64_t ms) { sleeps_until_ms_ = ms; }
@@ -386,7 +389,7 @@ class Session final : private Pipeline::Owner {
   bool HasMessages() const { return client_.message_bytes.load(std::memory_order_relaxed) > 0; }
   void TakeMessages();
   void AnswerWhenHeard(size_t before, std::string* out, uint64_t now_ms);
-  Submitted SubmitRosterChange(std::string* reply, uint64_t now_ms);
+  Submitted SubmitRosterChange(RosterChange change, std::string* reply, uint64_t now_ms);
   void EndRosterChange();
   // An error instead of the command; and one of a command that is known.
   Ran Refuse(std::string_view error);
@@ -464,11 +467,11 @@ class Session final : private Pipeline::Owner {
   uint64_t sleeps_until_ms_ = 0;                   // 0: it does not sleep.
   uint64_t reply_after_ = 0;                       // Of the handler that runs.
   bool reply_when_heard_ = false;                  // Likewise.
-  std::unique_ptr<RosterChange> roster_change_;    // Likewise.
-  uint64_t roster_request_ = 0;                    // Of such a change that is in flight; 0: none.
+  AtNode at_node_;                                 // Likewise.
+  uint64_t roster_request_ = 0;                    // Of a change that is in flight; 0: none.
   uint64_t question_request_ = 0;                  // Of a question to the members; 0: none.
   std::shared_ptr<MemberAnswers> member_answers_;  // Null: the next command has not asked.
-  size_t silent_members_ = 0;
+  std::set<Peer> silent_members_;
   bool awaits_roster_ = false;  // See roster/roster_doubt.h.
   bool asks_again_ = false;     // The next tick answers `question_request_`.
   uint64_t asks_until_ms_ = 0;  // 0: the next command has not been put off.

@@ -119,8 +119,7 @@ void Session::LogDenials(uint64_t now_ms) {
   transaction_->denials.clear();
 }
 
-Submitted Session::SubmitRosterChange(std::string* reply, uint64_t now_ms) {
-  RosterChange change = std::move(*std::exchange(roster_change_, nullptr));
+Submitted Session::SubmitRosterChange(RosterChange change, std::string* reply, uint64_t now_ms) {
   change.protocol = protocol_;
   change.deadline_ms = now_ms + server_.request_timeout_ms();
   client_.changes_users = true;

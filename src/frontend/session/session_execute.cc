@@ -42,15 +42,6 @@ bool MayAddData(const CommandRow& row) {
          (row.kind == RowKind::kScript && (row.flags & kFlagReadonly) == 0);
 }
 
-bool DeclaresNoWrites(Scripts& scripts, const CommandRow& row, Args args) {
-  if (!IsClientScript(row)) return false;
-  const auto script = row.name.starts_with("fcall") ? scripts.libraries()->Find(args[1])
-                      : row.name.starts_with("evalsha")
-                          ? scripts.Find(args[1])
-                          : scripts.Add(args[1], /*stays=*/false).value_or(nullptr);
-  return script != nullptr && script->no_writes;
-}
-
 // A node in a minority does not hear of changes. A call with keys fails there for their replicas.
 bool MayCallReplacedFunction(const CommandRow& row, Args args, const Consistency& consistency,
                              const ClusterView& view) {
@@ -191,8 +182,8 @@ Session::Ran Session::ExecuteHere(const CommandRow& row, Args args, uint64_t now
     chain_.Pending(kSleepRequest);
     return Ran::kYes;
   }
-  if (roster_change_ != nullptr) {
-    const Submitted submitted = SubmitRosterChange(out, now_ms);
+  if (at_node_ != nullptr) {
+    const Submitted submitted = std::exchange(at_node_, nullptr)(out, now_ms);
     reply_after_ = submitted.after;
     if (!submitted.done) {
       timer_.Pending(submitted.id);
@@ -429,11 +420,13 @@ void Session::Tell(const CommandRow& row, Args args, uint8_t db) {
 // the input, and is tried again with each tick.
 bool Session::IsPaused(const CommandRow& row, Args args, uint64_t now_ms) {
   const auto holds = [&](const Pause& pause) {
-    return pause.Holds(row, now_ms) && !client_.is_internal &&
-           (pause.HoldsAll() || !DeclaresNoWrites(server_.shared().scripts(), row, args));
+    const Pause::What what = pause.At(now_ms);
+    return what != Pause::What::kNothing && !client_.is_internal &&
+           (what == Pause::What::kAll || IsPausedAsWrite(row, args, server_.shared().scripts()));
   };
-  const bool is_held = holds(server_.pause()) ||
-                       (holds(server_.relayed_pause()) && !PassesRelayedPause(face(), row));
+  const Holds& table = server_.shared().holds();
+  const bool is_held =
+      holds(table.pause()) || (holds(table.relayed_pause()) && !PassesRelayedPause(face(), row));
   const bool paused = is_held || IsThrottled(server_.shared(), row) ||
                       AwaitsIndexer(node_, row, args, db_) || AwaitsStore(row);
   if (paused != is_paused()) client_.blocked.store(paused, std::memory_order_relaxed);

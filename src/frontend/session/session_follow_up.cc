@@ -5,6 +5,7 @@
 
 #include "base/hash.h"
 #include "channels/writer_tag.h"
+#include "script/eval_commands.h"
 #include "session/follow_up.h"
 #include "session/server.h"
 #include "session/session.h"

@@ -1,6 +1,6 @@
 // How a session asks the other members before it runs a command (session/member_questions.h).
-#include <algorithm>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "session/server.h"
@@ -14,10 +14,8 @@ bool Session::AsksMembers(const SessionCommand& command, Args args, uint64_t now
   if (!has_asked && !node_.is_alone() && face() != Face::kSentinel &&
       AskMembers(command.question(*this, args), now_ms))
     return true;
-  const auto is_silent = [&](Peer peer) {
-    return has_asked && peer != kSelf && !member_answers_->contains(peer);
-  };
-  silent_members_ = static_cast<size_t>(std::ranges::count_if(node_.view().members(), is_silent));
+  silent_members_ = has_asked ? OtherMembers(node_.view()) : std::set<Peer>();
+  std::erase_if(silent_members_, [this](Peer peer) { return member_answers_->contains(peer); });
   return command.settles != nullptr && AsksAgain(command, args, now_ms);
 }
 

@@ -6,6 +6,7 @@
 
 #include "resp/reply_parser.h"
 #include "script/declared_keys.h"
+#include "script/eval_commands.h"
 #include "session/follow_up.h"
 #include "session/server.h"
 #include "session/session.h"

@@ -177,11 +177,12 @@ void Session::RunSteps(uint64_t now_ms) {
         return AwaitStep(question_request_, now_ms);
       RunSessionStep(step.index, now_ms);
       member_answers_.reset();
-      if (roster_change_ == nullptr) continue;
+      if (at_node_ == nullptr) continue;
     }
     std::string reply;
-    const Submitted submitted =
-        roster_change_ != nullptr ? SubmitRosterChange(&reply, now_ms) : SubmitStep(&reply, now_ms);
+    const Submitted submitted = at_node_ != nullptr
+                                    ? std::exchange(at_node_, nullptr)(&reply, now_ms)
+                                    : SubmitStep(&reply, now_ms);
     if (submitted.done) {
       CountLookups(submitted.lookups);
       TakeStep(transaction, reply, submitted.failure, submitted.after, now_ms);
@@ -219,7 +220,7 @@ void Session::RunSessionStep(size_t index, uint64_t now_ms) {
   queued.db = db_;       // that it has chosen, if it is a SELECT
   sleeps_until_ms_ = 0;  // DEBUG SLEEP does not hold up a transaction
   if (std::exchange(reply_when_heard_, false)) node_.announcer().Tell(&node_.outbox());
-  if (roster_change_ != nullptr) return;  // The step goes on at the node.
+  if (at_node_ != nullptr) return;  // The step goes on at the node.
   // EXEC has an element for each command, also for DEBUG SLEEP and CLIENT REPLY OFF.
   if (queued.reply.empty()) reply.Simple("OK");
   transaction.after = std::max(transaction.after, reply_after_);

@@ -11,6 +11,7 @@
 #include "clients/session_errors.h"
 #include "request/internal_commands.h"
 #include "resp/reply_parser.h"
+#include "script/eval_commands.h"
 
 namespace kindred {
 namespace {

@@ -12,6 +12,7 @@
 #include "message/forward_messages.h"
 #include "message/frame_messages.h"
 #include "message/gossip_messages.h"
+#include "message/hold_messages.h"
 #include "message/keyspace_messages.h"
 #include "message/message.h"
 #include "message/range_messages.h"
@@ -40,7 +41,7 @@
   X(RangeFrame) X(MarkNews) X(SuccessorAsk) X(SuccessorTell) X(GiveUpAsk) X(GiveUpTell) \
   X(ForwardFailed) X(ChangeFailed) X(ForwardFrame) X(ReplyFrame) X(WriteFrame) X(AckFrame) \
   X(HoldersAsk) X(HoldersTell) X(SearchAsk) X(SearchTell) X(StampAsk) X(StampTell) \
-  X(IndexerNews) X(VerdictFrame) X(AskFrame) X(TellFrame) X(DiskTrouble) X(LockAsk) X(LockTell) \
+  X(IndexerNews) X(VerdictFrame) X(AskFrame) X(TellFrame) X(DiskTrouble) X(HoldAsk) X(HoldTell) \
   X(GarbageNews)
 // clang-format on
 

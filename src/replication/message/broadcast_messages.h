@@ -1,5 +1,5 @@
 // The messages that spread users, functions and scripts to all members, and that collect CLIENT
-// LIST and KINDRED REPORT from them (cluster/news_broadcast.h). Plain values; message/message.h has
+// LIST and KINDRED REPORT from them. Plain values; message/message.h has
 // the conventions.
 #ifndef KINDRED_MESSAGE_BROADCAST_MESSAGES_H_
 #define KINDRED_MESSAGE_BROADCAST_MESSAGES_H_

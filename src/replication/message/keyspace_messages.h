@@ -1,4 +1,4 @@
-// The messages about many keys: scans, counts and flushes (coordinator/keyspace.h), and eviction
+// The messages about many keys: scans and counts (coordinator/keyspace.h), and eviction
 // (maintenance/evictor.h). Plain values; message/message.h has the conventions.
 #ifndef KINDRED_MESSAGE_KEYSPACE_MESSAGES_H_
 #define KINDRED_MESSAGE_KEYSPACE_MESSAGES_H_
@@ -12,11 +12,13 @@
 
 namespace kindred {
 
-// The version of the peer protocol that has ScanTell::undecided and the `quiet_ms` of flushes.
+// The version of the peer protocol that has ScanAsk::kEveryDb and ScanTell::undecided.
 inline constexpr uint8_t kExactKeyspaceVersion = 32;
 
 // A page of the live keys of one database, from `from` (a record key) up to the last slot.
 struct ScanAsk {
+  static constexpr uint8_t kEveryDb = 0xff;  // as `db`: those of clients
+
   uint64_t id = 0;
   uint8_t db = 0;
   std::string from;   // inclusive
@@ -54,39 +56,6 @@ struct CountTell {
   };
   std::vector<Number> by_db;
 };
-// Suspends leases. With a time, it raises the flush watermark of databases. The answer has a time
-// up to which the node has named or taken writes that did not know of the flush.
-struct Flush {
-  uint64_t id = 0;
-  uint16_t dbs = 0;  // bit set
-  uint64_t time = 0;
-  // Extension: begins the hold of this name (request/database_holds.h), or else ends it.
-  uint64_t hold = 0;
-  bool begins_hold = false;
-  std::vector<uint64_t> absent = {};  // members, by their NumberOfNode
-  // With a time: the least Flushed::quiet_ms of all members. With `begins_hold`: not 0 asks for it.
-  uint32_t quiet_ms = 0;
-};
-struct Flushed {
-  uint64_t id = 0;
-  uint64_t clock = 0;
-  // Extension: clients of the node watch absent keys (session/absence_watch.h).
-  bool has_watches = false;
-  uint32_t quiet_ms = 0;  // so long all replicas have received every write of the node
-};
-
-// Makes, renews or ends a claim to the global lock (loop/global_lock.h).
-struct LockAsk {
-  uint64_t name = 0;
-  uint64_t lease_ms = 0;  // 0: it ends, and there is no answer
-  uint64_t until_ms = 0;  // by the asker's clock; the answer repeats it
-};
-struct LockTell {
-  uint64_t name = 0;
-  uint64_t until_ms = 0;
-  uint64_t since_ms = 0;  // by the answerer's clock; it changes if the lease has lapsed
-  bool is_drained = false;
-};
 
 // How these keys are used through the asked node (loop/use_tracker.h).
 struct UseAsk {
@@ -110,12 +79,8 @@ KINDRED_MESSAGE_TYPE(ScanAsk, 10);
 KINDRED_MESSAGE_TYPE(ScanTell, 11);
 KINDRED_MESSAGE_TYPE(CountAsk, 12);
 KINDRED_MESSAGE_TYPE(CountTell, 13);
-KINDRED_MESSAGE_TYPE(Flush, 14);
-KINDRED_MESSAGE_TYPE(Flushed, 15);
 KINDRED_MESSAGE_TYPE(UseAsk, 46);
 KINDRED_MESSAGE_TYPE(UseTell, 47);
-KINDRED_MESSAGE_TYPE(LockAsk, 102);
-KINDRED_MESSAGE_TYPE(LockTell, 103);
 
 }  // namespace kindred
 

@@ -84,17 +84,14 @@ struct SuccessorTell {
   FoundTell tell;
   uint64_t at_epoch = 0;
 };
-// Sent by the coordinator of a join before it installs the next topology. If a member is replaced,
-// the receiver suspends its leases and reports whether it reaches that member. Otherwise it pauses
-// new writes, and replies when those in flight have ended.
+// Before a member is replaced, the receiver suspends its leases and reports whether it reaches that
+// member. The flags are holds in the form of the previous release (hold/previous_release.h).
 struct Freeze {
   uint64_t id = 0;
   std::string gone = {};  // the id of the one who is replaced
   bool pauses = false;
-  // Extension, for SWAPDB, in place of the above. With `drains` clients' new commands wait, and the
-  // answer does until the earlier ones have ended. `resumes` ends that, and has no answer.
-  bool drains = false;
-  bool resumes = false;
+  bool drains = false;   // extension
+  bool resumes = false;  // likewise
 };
 struct Frozen {
   uint64_t id = 0;

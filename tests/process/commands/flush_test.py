@@ -1,6 +1,7 @@
 """FLUSHALL, FLUSHDB and SWAPDB while clients write: each takes effect at one moment."""
 
 import threading
+import time
 
 from kindred import SLOWNESS, Cluster, ReplyError, run, wait_until
 from repeating import repeating
@@ -101,7 +102,7 @@ def test_a_single_server_forgets_what_was_counted_before(directory):
 
 def flush_once_beside(servers, command, work):
     with repeating([(server, work) for server in servers * (6 // len(servers))]) as wait_for, \
-            servers[0].client(timeout=40.0 if command in SCRIPTS else 10.0) as client:
+            servers[0].client() as client:
         wait_for(2)
         assert client(*command) == "OK"
         wait_for(2)
@@ -186,11 +187,10 @@ def test_functions_that_flush_in_transactions_take_turns(directory):
 def test_a_flush_is_one_moment_on_five_nodes_and_with_one_down(directory):
     cluster = Cluster(directory, 5).start()
     expect_one_moment(cluster.servers, times=8)
-    expect_one_moment(cluster.servers, times=1, commands=SCRIPTS)
+    expect_one_moment(cluster.servers, times=3, commands=SCRIPTS)
     cluster[4].kill()
     cluster.wait_ready(alive=4)
-    expect_one_moment(cluster.servers[:4], times=3)
-    expect_one_moment(cluster.servers[:4], times=1, commands=SCRIPTS)
+    expect_one_moment(cluster.servers[:4], times=3, commands=COMMANDS + SCRIPTS)
 
 
 def test_no_node_shows_the_old_database_after_another_has_shown_the_new(directory):
@@ -210,6 +210,40 @@ def test_no_node_shows_the_old_database_after_another_has_shown_the_new(director
             assert client("set", "generation", generation) == "OK"
             assert client("swapdb", 0, 1) == "OK"
             wait_until(lambda wanted=generation: wanted in seen)
+
+
+def test_a_flush_acts_once_though_its_node_stalls(directory):
+    cluster = Cluster(directory).start()
+    with cluster[0].client(timeout=40) as flusher, cluster[1].client(timeout=40) as client:
+        for delay in (0, 0.0005, 0.001, 0.002, 0.004):
+            client("set", "n", 10**9)
+            counts = []
+            with repeating([(cluster[2], lambda counter, _, seen=counts: seen.append(counter("incr", "n")))]) as wait_for:
+                wait_for(2)
+                flusher.send("flushall")
+                time.sleep(delay)
+                cluster[0].pause()
+                wait_for(20)
+                cluster[0].resume()
+                assert flusher.read() == "OK"
+                wait_for(2)
+            assert [count for count in counts if count < 10**9] == list(range(1, int(client("get", "n")) + 1))
+            cluster.wait_ready()
+
+
+def test_a_swap_does_nothing_if_a_command_does_not_end(directory):
+    cluster = Cluster(directory, 3, ("--busy-reply-threshold", 60_000)).start()
+    with cluster[0].client(timeout=40) as client, cluster[1].client(timeout=40) as slow:
+        client("set", "k", "v")
+        slow.send("eval", "redis.call('set', 'other', 1) while true do end", 0)
+        with cluster[1].client() as other:
+            wait_until(lambda: b"cmd=eval" in other("client", "list"))
+        reply = client.pipeline([("swapdb", 0, 1)])[0]
+        assert "commands are still running" in str(reply) and "nothing was done" in str(reply), reply
+        assert client("get", "k") == b"v"
+        wait_until(lambda: client.pipeline([("script", "kill")]) == ["OK"])
+        assert "killed" in str(slow.read())
+        assert client("swapdb", 0, 1) == "OK" and client("get", "k") is None
 
 
 def test_one_kill_ends_a_script_whose_lock_has_lapsed(directory):

@@ -43,7 +43,7 @@ class ReplaceTest : public NodeFixture {
       const SuccessorAsk ask = Sent<SuccessorAsk>().at(0).second;
       Answer(kOther, SuccessorTell{voter.OnAsk(ask.ask), ask.at_epoch});
     }
-    Answer(kOther, Frozen{Sent<Freeze>().at(0).second.id, 3});
+    Answer(kOther, HoldTell{.id = Sent<HoldAsk>().at(0).second.id, .is_drained = true});
   }
   void Pass(uint64_t ms) {
     for (; ms > 0; ms -= 10) node_->OnTick(now_ms_ += 10);

@@ -485,15 +485,12 @@ TEST_F(FlushUnderLeases, SuspendsThemFirst) {
   EXPECT_TRUE(shared_->leases().IsSuspended(steady_us_));
   EXPECT_EQ(shared_->flushes().flushed(0), 0u);
   Answer(1, Flushed{first[0].second.id, 0});
-  EXPECT_TRUE(Sent<Flush>().empty());
+  EXPECT_TRUE(Sent<HoldAsk>().empty());
   Answer(2, Flushed{first[0].second.id, 0});
-  const auto second = Sent<Flush>();
+  const auto second = Sent<HoldAsk>();
   ASSERT_EQ(second.size(), 2u);
-  EXPECT_TRUE(second[0].second.begins_hold);
-  for (const auto& [peer, hold] : second) Answer(peer, Flushed{hold.id, 0});
-  EXPECT_NE(Sent<Flush>().at(0).second.time, 0u);
-  node_->OnTick(now_ms_);
-  EXPECT_NE(shared_->flushes().flushed(0), 0u);
+  EXPECT_EQ(second[0].second.scope, HoldScope::kFlush);
+  EXPECT_EQ(shared_->flushes().flushed(0), 0u);
 }
 
 TEST_F(FlushUnderLeases, WaitsForTheLeasesOfWhoDoesNotAnswer) {
@@ -501,17 +498,17 @@ TEST_F(FlushUnderLeases, WaitsForTheLeasesOfWhoDoesNotAnswer) {
   Answer(1, Flushed{first.at(0).second.id, 0});
   Pass(149);
   node_->OnTick(now_ms_);
-  EXPECT_TRUE(Sent<Flush>().empty());
+  EXPECT_TRUE(Sent<HoldAsk>().empty());
   Pass(1);
   node_->OnTick(now_ms_);
-  EXPECT_EQ(Sent<Flush>().size(), 2u);
+  EXPECT_EQ(Sent<HoldAsk>().size(), 2u);
 }
 
 TEST_F(FlushUnderLeases, NeedsAMajorityToKnowThatTheyAreSuspended) {
   StartFlush();
   Pass(500);
   node_->OnTick(now_ms_);
-  EXPECT_TRUE(Sent<Flush>().empty());
+  EXPECT_TRUE(Sent<HoldAsk>().empty());
 }
 
 }  // namespace

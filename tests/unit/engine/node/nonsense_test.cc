@@ -66,9 +66,14 @@ class Nonsense : public NodeFixture {
         const int answers = random.Chance(0.1) ? 2 : random.Chance(0.9) ? 1 : 0;
         for (int i = 0; i < answers; ++i) Feed(send.to, 0, drawer.AnswerTo(send.message));
       }
-      // A claim to the global lock would keep the clients out for the rest of the run.
-      if (step % 8 == 0) shared_->lock_table().Lapse(UINT64_MAX);
+      // A hold would keep the clients out for the rest of the run.
+      if (step % 8 == 0) EndHolds();
     }
+  }
+
+  void EndHolds() {
+    for (const Holds::Hold& hold : shared_->holds().All()) shared_->holds().End(hold.ask.name);
+    shared_->holds().EndPauses(0, false);
   }
 
   std::string VictimKey() {

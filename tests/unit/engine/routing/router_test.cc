@@ -22,14 +22,20 @@ class ForwardedTwoOnOneKey : public ThreeNodesGroups {
   }
   // The primary has lost the key to another, and has not run the command. What follows: replies,
   // and a word for each that is sent again.
-  std::string NotHere(uint64_t id) { return After(id, Outcome::kNotHere, ""); }
-  std::string After(uint64_t id, Outcome outcome, std::string reply) {
+  std::string NotHere(uint64_t id, uint64_t epoch = 0) {
+    return After(ForwardFailed{AnswerOf(id, Outcome::kNotHere, ""),
+                               {.reason = FailureReason::kTopologyChanging, .epoch = epoch}});
+  }
+  Forwarded AnswerOf(uint64_t id, Outcome outcome, std::string reply) const {
     Forwarded answer;
     answer.id = id;
     answer.outcome = outcome;
     answer.reply = std::move(reply);
     answer.clock = TimeOfMs(now_ms_);
-    Answer(1, answer);
+    return answer;
+  }
+  std::string After(Message answer) {
+    Answer(1, std::move(answer));
     const Outbox out = ServeDisk();
     std::string what;
     for (const Outbox::Reply& each : out.replies) what += each.bytes;
@@ -48,8 +54,8 @@ TEST_F(ForwardedTwoOnOneKey, EachGoesAgainWhenItIsBack) {
 
 TEST_F(ForwardedTwoOnOneKey, OneThatNamesALaterEpochWaitsForThat) {
   const uint64_t later = node_->view().dealt_epoch() + 1;
-  EXPECT_EQ(After(sent_[0], Outcome::kNotHere, std::to_string(later)), "");
-  EXPECT_EQ(After(sent_[1], Outcome::kDone, ":-1\r\n"), ":-1\r\n");
+  EXPECT_EQ(NotHere(sent_[0], later), "");
+  EXPECT_EQ(After(AnswerOf(sent_[1], Outcome::kDone, ":-1\r\n")), ":-1\r\n");
 }
 
 }  // namespace

@@ -46,6 +46,10 @@ class PipelineTest : public ThreeNodesGroups, private Pipeline::Owner {
   void Ran(std::string reply, Outcome outcome = Outcome::kDone) {
     Answer(1, Forwarded{forward_.id, outcome, std::move(reply), 0, {}});
   }
+  void Failed(const Failure& failure, std::string reply = "") {
+    const Outcome outcome = failure.is_unknown() ? Outcome::kUnknown : Outcome::kRefused;
+    Answer(1, ForwardFailed{{forward_.id, outcome, std::move(reply), 0, {}}, failure});
+  }
 
   std::optional<Pipeline> pipeline_;
   Forward forward_;
@@ -76,9 +80,9 @@ TEST_F(PipelineTest, EachCommandOfASegmentHasItsOwnReply) {
 TEST_F(PipelineTest, ARefusalIsOnlyThatOfTheCommandThatGetsItAlone) {
   Add({"incr", tag_}, 2);
   ASSERT_EQ(Gone(), 2U);
-  Ran("-OOM\r\n", Outcome::kRefused);
+  Failed({FailureReason::kRejected}, "-OOM\r\n");
   ASSERT_EQ(Gone(), 1U);
-  Ran("-OOM\r\n", Outcome::kRefused);
+  Failed({FailureReason::kRejected}, "-OOM\r\n");
   ASSERT_EQ(Gone(), 1U);
   Ran(":1\r\n");
   Gone();
@@ -98,7 +102,7 @@ TEST_F(PipelineTest, AfterATimeoutItsPartsDoNotEachWaitForAnother) {
   Add({"incr", tag_}, 4);
   ASSERT_EQ(Gone(), 4U);
   now_ms_ += 30'000;
-  Ran("-NOQUORUM\r\n", Outcome::kRefused);
+  Failed(Failure::NoQuorum(1, 2));
   EXPECT_EQ(Gone(), 0U);
   ASSERT_EQ(replies_.size(), 4U);
   EXPECT_TRUE(replies_.back().starts_with("-NOQUORUM")) << replies_.back();
@@ -109,7 +113,7 @@ TEST_F(PipelineTest, AnUnknownOutcomeIsThatOfItsWritesAndNothingRunsAgain) {
   Add({"get", tag_});
   ASSERT_EQ(Gone(), 2U);
   now_ms_ += 30'000;
-  Ran("-NOQUORUM the write may still take effect\r\n", Outcome::kUnknown);
+  Failed(Failure::WriteTimeout(1, 2));
   EXPECT_EQ(Gone(), 0U);
   ASSERT_EQ(replies_.size(), 2U);
   EXPECT_TRUE(replies_[0].ends_with("may still take effect\r\n")) << replies_[0];

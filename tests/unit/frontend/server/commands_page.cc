@@ -62,7 +62,7 @@ constexpr CommandDifference kDifferences[] = {
      "Lists this node's clients, and on the standalone port also the named ones of other nodes. "
      "`ID` finds a client at any node.",
      true},
-    {"client|pause", "On the standalone port it applies to all nodes."},
+    {"client|pause", "On the standalone port it applies to all nodes, and fails if it misses one."},
     {"client|unpause", "On the standalone port it applies to all nodes."},
     {"client|no-touch", "Shows in `CLIENT LIST`, but reads still count as uses for eviction."},
     {"cluster|count-failure-reports", "Nodes do not report each other, so there are none."},
