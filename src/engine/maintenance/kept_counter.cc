@@ -56,19 +56,20 @@ void KeptCounter::OnTick(bool wanted, const Turn& turn) {
 
 void KeptCounter::OnScanned(const Page& page, const Turn& turn) {
   if (!is_begun_) return;
-  std::vector<std::vector<std::pair<uint8_t, size_t>>> by_stripe(deps_.stripes.size());
+  std::vector<std::vector<std::pair<std::string_view, size_t>>> by_stripe(deps_.stripes.size());
   for (const Entry& entry : page) {
     if (DbOf(entry.key) == kOwnDatabase) continue;
     const uint32_t vnode = turn.view->topology().VnodeOf(SplitRecordKey(entry.key)->slot);
-    by_stripe[deps_.stripes.IndexOf(vnode)].emplace_back(DbOf(entry.key),
-                                                         BytesOf(entry, deps_.flushes));
+    by_stripe[deps_.stripes.IndexOf(vnode)].emplace_back(entry.key, BytesOf(entry, deps_.flushes));
   }
   is_counted_ = page.next.empty();
   if (is_counted_) Commit(kForgetKept);
   for (uint32_t index = 0; index < deps_.stripes.size(); ++index) {
     Stripe& stripe = deps_.stripes[index];
     std::lock_guard lock(stripe.mutex());
-    for (const auto& [db, of_record] : by_stripe[index]) stripe.kept().Count(db, of_record);
+    for (const auto& [record_key, bytes] : by_stripe[index]) {
+      if (!stripe.kept().HasChanged(record_key)) stripe.kept().Count(DbOf(record_key), bytes);
+    }
     stripe.kept().Pass(page.next);
     Batch batch;
     if (is_counted_) stripe.kept().AddTotalsTo(&batch);

@@ -1,6 +1,7 @@
 #include "replica/kept_bytes.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace kindred {
 
@@ -12,13 +13,18 @@ void KeptBytes::Begin() {
 void KeptBytes::Stop() {
   follows_ = is_counted_ = false;
   next_key_.clear();
+  changed_.clear();
   by_db_ = {};
   total_.store(0, std::memory_order_relaxed);
 }
 
 void KeptBytes::OnChange(std::string_view record_key, uint8_t db, size_t before, size_t after,
                          Batch* batch) {
-  if (before == after || (!is_counted_ && record_key >= next_key_)) return;
+  if (before == after) return;
+  if (!is_counted_ && record_key >= next_key_) {
+    changed_.insert_or_assign(std::string(record_key), Size{db, after});
+    return;
+  }
   const int64_t bytes = static_cast<int64_t>(after) - static_cast<int64_t>(before);
   Add(db, bytes);
   if (!is_counted_) return;
@@ -26,9 +32,15 @@ void KeptBytes::OnChange(std::string_view record_key, uint8_t db, size_t before,
   batch->kept.back().bytes += bytes;
 }
 
-void KeptBytes::Flush(uint8_t db) { Add(db, -by_db_[db]); }
+void KeptBytes::Flush(uint8_t db) {
+  Add(db, -by_db_[db]);
+  std::erase_if(changed_, [db](const auto& each) { return each.second.db == db; });
+}
 
 void KeptBytes::Pass(std::string_view next_key) {
+  for (const auto& [record_key, size] : std::exchange(changed_, {})) {
+    if (next_key.empty() || record_key < next_key) Count(size.db, size.bytes);
+  }
   next_key_ = next_key;
   is_counted_ = next_key.empty();
 }

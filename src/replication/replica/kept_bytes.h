@@ -1,6 +1,5 @@
 // The size of a stripe's data, as a running total. A scan initializes it
-// (maintenance/kept_counter.h), and until that ends it covers only the keys scanned. It is an
-// estimate: it misses writes between the reading of a page and its counting.
+// (maintenance/kept_counter.h), and until that ends it covers only the keys scanned.
 //
 // Guarded by the stripe's lock, but for total().
 #ifndef KINDRED_REPLICA_KEPT_BYTES_H_
@@ -10,6 +9,8 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <string>
 #include <string_view>
 
@@ -30,7 +31,9 @@ class KeptBytes {
   void Flush(uint8_t db);
 
   // For the scan: Count adds a record. Pass says that all keys below `next_key` are counted; empty:
-  // the scan has ended.
+  // the scan has ended. It adds the records that have changed since the last Pass, as the page may
+  // show them as they were.
+  bool HasChanged(std::string_view record_key) const { return changed_.contains(record_key); }
   void Count(uint8_t db, size_t bytes) { Add(db, static_cast<int64_t>(bytes)); }
   void Pass(std::string_view next_key);
 
@@ -42,11 +45,17 @@ class KeptBytes {
   int64_t total() const { return total_.load(std::memory_order_relaxed); }
 
  private:
+  struct Size {
+    uint8_t db;
+    size_t bytes;
+  };
+
   void Add(uint8_t db, int64_t bytes);
 
   bool follows_ = false;
   bool is_counted_ = false;
   std::string next_key_;
+  std::map<std::string, Size, std::less<>> changed_;  // from `next_key_` on
   std::array<int64_t, kDatabases> by_db_{};
   std::atomic<int64_t> total_{0};
 };

@@ -67,13 +67,28 @@ TEST(KeptBytes, KnowsOnlyKeysThatTheWalkHasPassed) {
   kept.OnChange("a", 0, 10, 30, &batch);
   kept.OnChange("b", 0, 100, 200, &batch);
   EXPECT_EQ(kept.total(), 30);
-  kept.Count(0, 200);
+  EXPECT_TRUE(kept.HasChanged("b"));  // so the walk does not count what it has read
   kept.Pass({});
   kept.OnChange("b", 0, 200, 0, &batch);
   EXPECT_EQ(kept.total(), 30);
   EXPECT_EQ(batch.kept.at(0).bytes, -200) << "only changes after the walk are stored";
   kept.Stop();
   EXPECT_EQ(kept.total(), 0);
+}
+
+TEST(KeptBytes, WhatChangesWhileAPageIsReadCountsAsItIsThen) {
+  KeptBytes kept;
+  Batch batch;
+  kept.Begin();
+  kept.OnChange("deleted", 0, 1000, 0, &batch);
+  kept.OnChange("flushed", 1, 0, 100, &batch);
+  kept.OnChange("new", 0, 0, 10, &batch);
+  kept.OnChange("on the next page", 0, 0, 1, &batch);
+  kept.Flush(1);
+  EXPECT_TRUE(kept.HasChanged("deleted"));
+  kept.Pass("o");
+  EXPECT_EQ(kept.total(), 10);
+  EXPECT_FALSE(kept.HasChanged("on the next page"));
 }
 
 }  // namespace
