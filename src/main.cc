@@ -24,6 +24,8 @@
 #include "process/run_server.h"
 #include "recover/recover.h"
 #include "recover/salvage.h"
+#include "server/command_families.h"
+#include "session/server.h"
 #include "system/hidden_arguments.h"
 #include "system/privacy.h"
 #include "system/resource_limits.h"
@@ -108,6 +110,10 @@ int CheckConfig(const std::string& file) {
   const auto config = ConfigOf(flags);
   if (!config.ok()) {
     fmt::print(stderr, "kindred: {}\n", std::string(config.status().message()));
+    return 1;
+  }
+  if (const auto why = WhyNotServed(SessionCommandFamilies(), *config)) {
+    fmt::print(stderr, "kindred: {}: {}\n", file, *why);
     return 1;
   }
   for (const UnsafeLine& line : config->UnsafeLines())

@@ -117,6 +117,10 @@ def test_the_file_of_the_last_release_loads_and_its_unsafe_lines_are_named(direc
         file.write("prot = 1\n")
     code, _, error = run_binary("check-config", path)
     assert code == 1 and "unknown option 'prot'" in error, error
+    with open(path, "w") as file:
+        file.write('rename-command = [["NOSUCH", ""]]\n')
+    code, _, error = run_binary("check-config", path)
+    assert code == 1 and "rename-command NOSUCH" in error, error
 
 
 if __name__ == "__main__":
