@@ -6,7 +6,7 @@ import shutil
 
 from kindred import Server, free_port, run, run_binary, wait_until
 
-WRITES = 100
+WRITES = 100  # Values have two digits: a shorter one and a random byte could spell another.
 RECYCLED_TYPE = 5  # one bit away from the type of a whole group
 
 
@@ -21,7 +21,7 @@ def written_and_killed(directory, *options):
     server = Server(os.path.join(directory, "node"), free_port(), *options).start().wait_ready()
     with server.client() as client:
         for number in range(WRITES):
-            assert client("set", f"key:{number}", f"value:{number}") == "OK"
+            assert client("set", f"key:{number}", f"value:{number:02}") == "OK"
     server.kill()
     return server
 
@@ -54,7 +54,7 @@ def values(server):
 
 
 def all_values(without=()):
-    return [None if number in without else f"value:{number}".encode() for number in range(WRITES)]
+    return [None if number in without else f"value:{number:02}".encode() for number in range(WRITES)]
 
 
 def test_a_damaged_byte_is_told_and_what_is_whole_is_kept(directory):
@@ -91,13 +91,13 @@ def test_damage_after_an_orderly_end_is_told(directory):
     server.start().wait_ready()
     with server.client() as client:
         for number in range(WRITES):
-            assert client("set", f"key:{number}", f"again:{number}") == "OK"
+            assert client("set", f"key:{number}", f"again:{number:02}") == "OK"
     assert server.stop() == 0
     damage(log_of(server), b"again:20")
     assert "is damaged" in refusal(server)
     assert run_binary("salvage", server.directory)[0] == 0
     server.start().wait_ready()
-    assert values(server) == [b"value:20" if number == 20 else f"again:{number}".encode()
+    assert values(server) == [b"value:20" if number == 20 else f"again:{number:02}".encode()
                               for number in range(WRITES)]
     wait_until(lambda: " ready: " in server.log_text().splitlines()[-1], what="the start is logged")
     assert "was not shut down cleanly" in server.log_text().splitlines()[-2]
