@@ -276,7 +276,7 @@ std::string WritesAroundAPause(uint64_t seed, const Rules& rules) {
     story.AddClient(node, &MomentStory::Read, 20'000);
   }
   story.op.Wait(0.2);
-  if (const std::string reply = PauseWrites(story, 0, 1500); reply != "+OK\r\n") return reply;
+  if (std::string reply = PauseWrites(story, 0, 1500); reply != "+OK\r\n") return reply;
   const uint64_t paused_us = story.world.now_us();
   const size_t first = story.Send(0, {{0, {"mget", "a", "b", "c"}}});
   story.op.Wait(0.8);
