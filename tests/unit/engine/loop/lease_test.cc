@@ -493,6 +493,31 @@ TEST_F(FlushUnderLeases, SuspendsThemFirst) {
   EXPECT_EQ(shared_->flushes().flushed(0), 0u);
 }
 
+class FlushUnderLeasesOfThePreviousRelease : public FlushUnderLeases {
+ protected:
+  void SetUp() override {
+    settings_.unknown_peer_version = kOldestMessageVersion;
+    FlushUnderLeases::SetUp();
+  }
+};
+
+TEST_F(FlushUnderLeasesOfThePreviousRelease, SuspendsThemAndHoldsAndThenTakesEffect) {
+  const auto first = StartFlush();
+  ASSERT_EQ(first.size(), 2u);
+  EXPECT_TRUE(shared_->leases().IsSuspended(steady_us_));
+  Answer(1, Flushed{first[0].second.id, 0});
+  EXPECT_TRUE(Sent<Flush>().empty());
+  Answer(2, Flushed{first[0].second.id, 0});
+  const auto second = Sent<Flush>();
+  ASSERT_EQ(second.size(), 2u);
+  EXPECT_TRUE(second[0].second.begins_hold);
+  EXPECT_EQ(shared_->flushes().flushed(0), 0u);
+  for (const auto& [peer, hold] : second) Answer(peer, Flushed{hold.id, 0});
+  EXPECT_NE(Sent<Flush>().at(0).second.time, 0u);
+  node_->OnTick(now_ms_);
+  EXPECT_NE(shared_->flushes().flushed(0), 0u);
+}
+
 TEST_F(FlushUnderLeases, WaitsForTheLeasesOfWhoDoesNotAnswer) {
   const auto first = StartFlush();
   Answer(1, Flushed{first.at(0).second.id, 0});
