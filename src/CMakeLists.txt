@@ -18,7 +18,8 @@ kindred_layer(model/value causal)
 kindred_layer(storage/store base)
 kindred_layer(storage/wal store system)
 kindred_layer(storage/rocks wal)
-kindred_layer(storage/disk rocks)
+kindred_layer(storage/vlog store)
+kindred_layer(storage/disk rocks vlog)
 
 kindred_layer(commands/command resp value topology)
 kindred_layer(commands/types/strings command)
@@ -135,6 +136,7 @@ target_link_libraries(kindred_config PRIVATE PkgConfig::tomlplusplus ${re2_LINK_
 target_include_directories(kindred_config SYSTEM PRIVATE ${re2_INCLUDE_DIRS})
 set_source_files_properties(frontend/config/toml_file.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 kindred_libraries(system spdlog::spdlog Threads::Threads)
+target_link_libraries(kindred_vlog PRIVATE PkgConfig::lz4)
 kindred_libraries(wal RocksDB::rocksdb)
 if(RocksDB_IS_STATIC)
   set(crc _ZN7rocksdb6crc32c6ExtendEjPKcm)  # see storage/wal/crc32c.h

@@ -39,30 +39,38 @@ class ColumnCursor {
   size_t index_ = 0;
 };
 
-void AddRepair(const std::string& key, std::string_view stored,
-               const std::optional<std::string>& body, Batch* batch) {
+void AddRepair(const std::string& key, std::string_view stored, std::optional<std::string> body,
+               const LoadLoggedBody& load_logged, Rebuilt* rebuilt) {
+  Batch* const batch = &rebuilt->batch;
+  const bool is_logged = HasHeader(stored) && !body.has_value();
+  if (is_logged) body = load_logged(key);
   const Record record = body.has_value() ? DecodeStoredRecord(*body).value_or(Record()) : Record();
   if (HasHeader(stored) && !record.empty()) {
     std::string header = RecordHeader::Encode(record);
-    if (header != stored) batch->Put(Column::kRecords, key, std::move(header));
+    if (header == stored) return;
+    batch->Put(Column::kRecords, key, std::move(header));
+    if (is_logged) batch->Put(Column::kBodies, key, *std::move(body));  // without its patches
     return;
   }
-  if (HasHeader(stored)) batch->Delete(Column::kRecords, key);
-  if (body.has_value()) batch->Delete(Column::kBodies, key);
+  if (HasHeader(stored)) {
+    batch->Delete(Column::kRecords, key);
+    rebuilt->dropped.push_back(key);
+  }
+  if (is_logged || body.has_value()) batch->Delete(Column::kBodies, key);
 }
 
 }  // namespace
 
-Batch RebuildHeaders(Store& store) {
-  Batch batch;
+Rebuilt RebuildHeaders(Store& store, const LoadLoggedBody& load_logged) {
+  Rebuilt rebuilt;
   ColumnCursor records(store, Column::kRecords), bodies(store, Column::kBodies);
   while (true) {
     const Entry* next = records.Peek();
     const Entry* const body = bodies.Peek();
     if (next == nullptr || (body != nullptr && body->key < next->key)) next = body;
-    if (next == nullptr) return batch;
+    if (next == nullptr) return rebuilt;
     const std::string key = next->key;
-    AddRepair(key, records.Take(key).value_or(""), bodies.Take(key), &batch);
+    AddRepair(key, records.Take(key).value_or(""), bodies.Take(key), load_logged, &rebuilt);
   }
 }
 

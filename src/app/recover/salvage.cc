@@ -1,10 +1,13 @@
 #include "recover/salvage.h"
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <filesystem>
+#include <functional>
 
 #include "base/bytes.h"
+#include "base/quoted.h"
 #include "causal/record.h"
 #include "disk/data_directory.h"
 #include "disk/rocks_store.h"
@@ -88,8 +91,33 @@ Batch NewSummaries(Store& store) {
   return batch;
 }
 
-// Opening it brings what the logs hold into tables, and ends the logs.
-absl::Status OpenOnce(const std::string& dir, RocksSettings settings) {
+bool HasValueLog(const std::string& dir) {
+  const auto meta = PeekAtMeta(dir);
+  return meta.ok() && std::ranges::any_of(*meta, [](const Entry& each) {
+           return each.key == kFormatKey && each.value >= std::string(1, kFormatOfValueLog);
+         });
+}
+
+void PrintDropped(const std::string& record_key) {
+  const RecordKeyFields fields = SplitRecordKey(record_key).value_or(RecordKeyFields());
+  fmt::print("dropped {}the key {} of database {}: its value is damaged or missing\n",
+             IsPageDb(fields.db) ? "a part of " : "", Quoted(OwnerOf(fields.key, fields.db)),
+             WithoutPageFlag(fields.db));
+}
+
+// Once the store has been opened, its logs no longer show that a run was cut short.
+std::string UnfinishedMark(const std::string& dir) { return dir + "/salvage.tmp"; }
+
+void MarkUnfinished(const std::string& dir) {
+  std::error_code error;
+  std::filesystem::create_directory(UnfinishedMark(dir), error);
+  SyncDirectory(dir);
+}
+
+// Opening it brings what the logs hold into tables, and ends the logs. False: it has no gaps, and
+// all values are whole.
+absl::StatusOr<bool> OpenOnce(const std::string& dir, RocksSettings settings, bool has_gaps) {
+  if (has_gaps) MarkUnfinished(dir);
   settings.accepts_log_gaps = true;
   const auto store = RocksStore::Open(dir, settings);
   if (!store.ok()) return store.status();
@@ -97,9 +125,15 @@ absl::Status OpenOnce(const std::string& dir, RocksSettings settings) {
     return (*store)->WaitDurable((*store)->Commit(std::move(batch)), kSyncMax);
   };
   // Before the start, so that a file that cannot be read ends the run.
-  Batch headers = RebuildHeaders(**store);
+  Rebuilt headers =
+      RebuildHeaders(**store, std::bind_front(&RocksStore::SalvageBody, store->get()));
+  if (!has_gaps && headers.batch.empty() && !(*store)->lacks_segment()) return false;
+  MarkUnfinished(dir);
+  std::ranges::for_each(headers.dropped, PrintDropped);
   (*store)->Start({});
-  if (commit(std::move(headers)) && commit(NewSummaries(**store))) return absl::OkStatus();
+  if (commit(std::move(headers.batch)) &&
+      (*store)->WaitDurable((*store)->RecountValueLog(), kSyncMax) && commit(NewSummaries(**store)))
+    return true;
   return absl::UnavailableError(
       fmt::format("the data directory {} cannot be written to: {}", dir, (*store)->error()));
 }
@@ -114,17 +148,19 @@ absl::Status RunSalvage(const std::string& dir) {
   const RocksSettings settings;
   const auto logs = SalvageLogs(dir, settings);
   if (!logs.ok()) return logs.status();
-  // Once the store has been opened, its logs no longer show that a run was cut short.
-  const std::string unfinished = dir + "/salvage.tmp";
-  if (logs->empty() && !std::filesystem::exists(unfinished, error)) {
+  const bool was_interrupted = std::filesystem::exists(UnfinishedMark(dir), error);
+  const bool has_gaps = !logs->empty() || was_interrupted;
+  const absl::StatusOr<bool> has_changed =
+      has_gaps || HasValueLog(dir) ? OpenOnce(dir, settings, has_gaps) : false;
+  if (!has_changed.ok()) return has_changed.status();
+  if (!*has_changed) {
     fmt::print("no log in {} is damaged; nothing was changed\n", dir);
     return absl::OkStatus();
   }
-  std::filesystem::create_directory(unfinished, error);
-  SyncDirectory(dir);
-  if (absl::Status status = OpenOnce(dir, settings); !status.ok()) return status;
-  std::filesystem::remove(unfinished, error);
-  if (logs->empty()) fmt::print("an interrupted salvage of {} is now complete\n", dir);
+  std::filesystem::remove(UnfinishedMark(dir), error);
+  if (logs->empty() && !was_interrupted) fmt::print("the value log in {} is repaired\n", dir);
+  if (logs->empty() && was_interrupted)
+    fmt::print("an interrupted salvage of {} is now complete\n", dir);
   std::filesystem::remove_all(SuccessorDir(dir), error);  // which the cluster has not taken
   for (const SalvagedLog& log : *logs) {
     fmt::print(

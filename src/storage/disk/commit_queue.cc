@@ -24,7 +24,8 @@ size_t BytesOf(const Batch& batch) {
 uint64_t CommitQueue::Push(Batch batch) {
   size_t bytes = BytesOf(batch);
   std::unique_lock lock(mutex_);
-  done_.wait(lock, [&] { return closed_ || bytes_ <= bytes_max_ + large_bytes_; });
+  if (!batch.empty() || !batch.is_deferrable)
+    done_.wait(lock, [&] { return closed_ || bytes_ <= bytes_max_ + large_bytes_; });
   uint64_t sequence = ++last_sequence_;
   if (closed_) return sequence;
   queued_sequence_ = sequence;

@@ -40,6 +40,7 @@ class CommitQueue {
       : bytes_max_(bytes_max), deferral_(deferral) {}
 
   // Returns the batch's sequence. After Close the batch is dropped: its sequence stays undurable.
+  // A deferrable batch without changes never waits.
   uint64_t Push(Batch batch);
   uint64_t last_sequence() const;
   size_t waiting() const;  // batches that have not been taken, and are not deferrable

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <iterator>
 #include <span>
 #include <string>
 #include <string_view>
@@ -9,11 +11,12 @@
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
+#include "absl/strings/numbers.h"
 #include "base/check.h"
 #include "base/prefetch.h"
-#include "base/upgrade.h"
 #include "disk/disk_probe.h"
 #include "disk/reserve.h"
+#include "disk/rocks_index.h"
 #include "rocks/ring_memtable.h"
 #include "rocksdb/perf_level.h"
 #include "store/keys.h"
@@ -54,17 +57,6 @@ bool ChangesMeta(const PendingCommit& commit) {
         return true;
       }
     }
-  }
-  return false;
-}
-
-bool NeedsFormat6(const Batch& batch) {
-  for (size_t i = 0; i < batch.size(); ++i) {
-    const Batch::Change change = batch[i];
-    if (change.column == Column::kBodies) return true;
-    if (change.column == Column::kMeta && change.what == Batch::What::kPut &&
-        change.key == kFinalizedFormatKey)
-      return true;
   }
   return false;
 }
@@ -149,13 +141,20 @@ rocksdb::WriteBatch Join(const std::vector<rocksdb::WriteBatch>& batches) {
 }  // namespace
 
 CommitThread::CommitThread(Database& database, StoredKeys& stored_keys, Reclaimer& reclaimer,
-                           const RocksSettings& settings, SummaryLogs logs)
+                           ValueLog& log, const RocksSettings& settings, SummaryLogs logs)
     : database_(database),
       stored_keys_(stored_keys),
       reclaimer_(reclaimer),
       settings_(settings),
       queue_(settings.queue_bytes_max),
-      logs_(std::move(logs)) {}
+      logs_(std::move(logs)),
+      placer_(log, kUnsyncedBytesMax) {
+  std::string format;
+  is_finalized_ = !database_.db()
+                       ->Get({}, database_.HandleOf(Column::kMeta), kFinalizedFormatKey, &format)
+                       .IsNotFound();
+  database_.SyncBodiesBy([this] { return AsRocksStatus(placer_.SyncWritten()); });
+}
 
 void CommitThread::Start(CommitListeners listeners) {
   CHECK(!thread_.joinable());
@@ -167,6 +166,32 @@ void CommitThread::Start(CommitListeners listeners) {
 void CommitThread::Stop() {
   queue_.Close();
   if (thread_.joinable()) thread_.join();
+}
+
+uint64_t CommitThread::Submit(LogWork work) {
+  {
+    std::lock_guard lock(mutex_);
+    work_.push_back(std::move(work));
+  }
+  return AskForCommit();
+}
+
+bool CommitThread::WriteAgain(std::vector<Rewrite> rewrites) {
+  {
+    std::lock_guard lock(mutex_);
+    std::ranges::move(rewrites, std::back_inserter(rewrites_));
+  }
+  const uint64_t sequence = AskForCommit();
+  while (!WaitDurable(sequence, kRetryEvery)) {
+    if (!healthy() || queue_.closed() || database_.is_closing()) return false;
+  }
+  return true;
+}
+
+uint64_t CommitThread::AskForCommit() {
+  Batch nothing{};
+  nothing.is_deferrable = true;
+  return queue_.Push(std::move(nothing));
 }
 
 bool CommitThread::WaitDurable(uint64_t sequence, std::chrono::milliseconds timeout) {
@@ -206,16 +231,17 @@ bool CommitThread::CommitOnce() {
     Throttle(0);
     return true;
   }
-  if (!database_.has_bodies() && std::ranges::any_of(commit.batches, NeedsFormat6) &&
-      !TryUntilDone([this] { return database_.AddBodies(); }))
-    return false;
-  const DeadBytes dead = DeadBytesOf(commit);
-  BuildBatch(commit);
-  reclaimer_.AppendSums(dead, /*is_last=*/false, &batch_);
-  const size_t written_bytes = batch_.GetDataSize();
+  if (!RaiseFormatFor(commit)) return false;
   // A change of the policy syncs, so that unsynced_ never lacks a commit between two that it has.
   const AppendFsync before = std::exchange(fsync_, wanted_fsync_.load());
   bool sync = fsync_ == AppendFsync::kAlways || fsync_ != before || ChangesMeta(commit);
+  const std::optional<Placed> placed = Prepare(commit, &sync);
+  if (!placed.has_value()) return false;
+  DeadBytes dead = DeadBytesOf(commit);
+  // The value log counts its own.
+  if (placed->replaced != 0) dead.bodies = dead.bodies / placed->replaced * placed->replaced_old;
+  reclaimer_.AppendSums(dead, /*is_last=*/false, &batch_);
+  const size_t written_bytes = batch_.GetDataSize() + placed->body_bytes;
   if (commit.bytes > kBatchBytesKept) commit.batches.clear();  // before RocksDB makes a third copy
   const TimePoint begun = Clock::now();
   if (!WriteBatchToDisk(sync)) return false;
@@ -226,6 +252,7 @@ bool CommitThread::CommitOnce() {
   gathering_ = sync ? NextGathering(commit.writers, queue_.waiting(), took) : Gathering();
   gathering_since_ = begun;
   stored_keys_.OnWritten(written_keys_);
+  placer_.OnCommitted(*placed, sync);
   reclaimer_.Report(dead);
   freezes_.WaitUntilNone();  // a snapshot that is taken after this has the commit
   Announce(commit.last_sequence);
@@ -242,7 +269,8 @@ void CommitThread::Throttle(size_t written_bytes) {
   if (now >= pressure_due_ || unmeasured_bytes_ >= settings_.memtable_bytes / 32) {
     pressure_due_ = now + kPressureEvery;
     unmeasured_bytes_ = 0;
-    const double pressure = std::max(database_.Pressure(), reclaimer_.pressure());
+    const double pressure =
+        std::max({database_.Pressure(), reclaimer_.pressure(), log_pressure_.load()});
     throttle_.SetPressure(pressure);
     database_.pace().set_throttled(pressure > 0);
   }
@@ -250,13 +278,76 @@ void CommitThread::Throttle(size_t written_bytes) {
   if (wait > Clock::duration()) queue_.WaitForClose(now + wait);
 }
 
-void CommitThread::BuildBatch(const PendingCommit& commit) {
-  if (commit.bytes > kBatchBytesKept) batch_ = rocksdb::WriteBatch(commit.bytes + kBatchBytesKept);
+// The format is durable before the commit that needs it. False: the thread is to stop.
+bool CommitThread::RaiseFormatFor(const PendingCommit& commit) {
+  if (database_.has_value_log()) return true;
+  int format = 0;
+  for (const Batch& batch : commit.batches) {
+    for (size_t i = 0; i < batch.size(); ++i) {
+      const Batch::Change change = batch[i];
+      int needed = 0;
+      if (change.column == Column::kMeta && change.key == kFinalizedFormatKey) {
+        is_finalized_ = absl::SimpleAtoi(std::string(change.value), &needed);
+      } else if (change.column == Column::kBodies && change.what == Batch::What::kPut) {
+        needed = is_finalized_ ? kFormatOfHeaders : kFormatOfValueLog;
+      } else if (change.column == Column::kBodies) {
+        needed = kFormatOfHeaders;
+      }
+      format = std::max(format, needed);
+    }
+  }
+  if (format < (database_.has_bodies() ? kFormatOfValueLog : kFormatOfHeaders)) return true;
+  return TryUntilDone([&] { return database_.RaiseFormat(static_cast<char>(format)); });
+}
+
+rocksdb::Status CommitThread::AddRewrites(std::span<const Rewrite> rewrites,
+                                          std::vector<Batch::Change>* changes) {
+  if (rewrites.empty()) return {};
+  absl::flat_hash_set<std::string_view> written;
+  for (const Batch::Change& change : *changes) written.insert(change.key);
+  for (const Rewrite& each : rewrites) {
+    std::string stored;
+    const absl::Status status = RocksIndex(database_).Get(Column::kRecords, each.key, &stored);
+    if (!status.ok()) return AsRocksStatus(status);
+    if (stored == each.stored && written.insert(each.key).second)
+      changes->push_back({each.column, Batch::What::kPut, each.key, each.value});
+  }
+  return {};
+}
+
+// Makes the batch, and gives the bodies their places. Nothing: the thread is to stop.
+std::optional<Placed> CommitThread::Prepare(const PendingCommit& commit, bool* sync) {
+  std::vector<LogWork> work;
+  std::vector<Rewrite> rewrites;
+  {
+    std::lock_guard lock(mutex_);
+    work.swap(work_);
+    rewrites.swap(rewrites_);
+  }
+  std::vector<Batch::Change> changes = LastingChanges(commit);
+  const auto look_up = [&] {
+    rocksdb::Status status = AddRewrites(rewrites, &changes);
+    if (!status.ok() || !database_.has_value_log()) return status;
+    RocksIndex index(database_, nullptr, &stored_keys_);
+    return AsRocksStatus(placer_.LookUp(index, changes, work));
+  };
+  if (!look_up().ok() && !TryUntilDone(look_up)) return {};
+  Placed placed = database_.has_value_log() ? placer_.Place(&changes, work) : Placed();
+  for (size_t i = 0; i < placed.entries.size(); ++i) changes.push_back(placed.entries[i]);
+  *sync = *sync || placed.needs_sync;
+
+  const size_t bytes = commit.bytes - std::min(commit.bytes, placed.body_bytes);
+  if (bytes > kBatchBytesKept) batch_ = rocksdb::WriteBatch(bytes + kBatchBytesKept);
   batch_.Clear();
-  const std::string_view note = all_synced_ ? kAllSyncedBefore : kMaybeNotSyncedBefore;
-  CHECK(batch_.PutLogData({note.data(), note.size()}).ok());
+  CHECK(batch_.PutLogData(all_synced_ ? kAllSyncedBefore : kMaybeNotSyncedBefore).ok());
+  if (!*sync && !placed.note.empty()) CHECK(batch_.PutLogData(placed.note).ok());
+  BuildBatch(commit, changes);
+  logs_.segments.Append(placed.changes, database_.HandleOf(Column::kMeta), &batch_);
+  return placed;
+}
+
+void CommitThread::BuildBatch(const PendingCommit& commit, std::span<const Batch::Change> changes) {
   written_keys_.clear();
-  const std::vector<Batch::Change> changes = LastingChanges(commit);
   std::vector<std::string_view> records;
   records.reserve(changes.size());
   for (const Batch::Change& change : changes) {
@@ -288,14 +379,11 @@ void CommitThread::BuildBatch(const PendingCommit& commit) {
 
 // Each stripe raises the format by itself, so a lower one may come behind a higher one.
 void CommitThread::KeepHighestFormat(const PendingCommit& commit) {
-  bool is_written = false, is_finalized = false;
+  bool is_written = false;
   for (const Batch& batch : commit.batches) {
     for (size_t i = 0; i < batch.size(); ++i) {
       const Batch::Change change = batch[i];
-      if (change.column != Column::kMeta) continue;
-      if (change.key == kFinalizedFormatKey && change.value == std::to_string(kFormatAfterFinalize))
-        is_finalized = true;
-      if (change.key != kFormatKey) continue;
+      if (change.column != Column::kMeta || change.key != kFormatKey) continue;
       if (change.value > format_) format_ = change.value;
       is_written = true;
     }
@@ -303,13 +391,23 @@ void CommitThread::KeepHighestFormat(const PendingCommit& commit) {
   rocksdb::ColumnFamilyHandle* const meta = database_.HandleOf(Column::kMeta);
   if (is_written)
     CHECK(batch_.Put(meta, database_.has_bodies() ? kValueFormatKey : kFormatKey, format_).ok());
-  if (is_finalized) CHECK(batch_.Put(meta, kFormatKey, std::string(1, kFormatAfterFinalize)).ok());
+}
+
+// Its errors are mended like those of RocksDB.
+rocksdb::Status CommitThread::WriteBodies(bool sync) {
+  rocksdb::Status status = AsRocksStatus(placer_.Write(sync));
+  if (status.IsNoSpace()) GiveUpReserve(database_.dir());
+  if (!status.ok()) database_.NoteFailure(status);
+  return status;
 }
 
 bool CommitThread::WriteBatchToDisk(bool sync) {
   rocksdb::WriteOptions options;
   options.sync = sync;
-  const bool done = TryUntilDone([&] { return database_.Write(options, &batch_); });
+  const bool done = TryUntilDone([&] {
+    const rocksdb::Status status = WriteBodies(sync);
+    return status.ok() ? database_.Write(options, &batch_) : status;
+  });
   if (done) NoteWritten(sync);
   return done;
 }
@@ -364,7 +462,9 @@ void CommitThread::NoteWritten(bool sync) {
 void CommitThread::SyncIfDue() {
   if (sync_due_ == TimePoint::max() || Clock::now() < sync_due_) return;
   const TimePoint begun = Clock::now();
-  const rocksdb::Status status = database_.SyncLog();
+  rocksdb::Status status = database_.failure();
+  if (status.ok()) status = WriteBodies(/*sync=*/true);
+  if (status.ok()) status = database_.SyncLog();
   const auto took = std::chrono::duration_cast<std::chrono::microseconds>(Clock::now() - begun);
   if (listeners_.on_synced) listeners_.on_synced(took);
   SetHealth(status);
@@ -375,11 +475,16 @@ void CommitThread::SyncIfDue() {
 rocksdb::Status CommitThread::Mend() {
   rocksdb::Status failure = database_.failure();
   if (failure.ok() || !mending_.MayTry(failure, Clock::now())) return failure;
+  placer_.OnMending();
+  // So that the opening finds them. If that fails, it is tried again below.
+  WriteBodies(/*sync=*/true).PermitUncheckedError();
   const absl::Status opened = database_.Reopen();
   if (!opened.ok()) return rocksdb::Status::IOError(std::string(opened.message()));
   mending_.Done(Clock::now());
-  rocksdb::Status status = WriteUnsynced();
+  rocksdb::Status status = WriteBodies(/*sync=*/true);
+  if (status.ok()) status = WriteUnsynced();
   stored_keys_.Forget();
+  placer_.OnMending();
   return status;
 }
 
@@ -400,6 +505,8 @@ void CommitThread::Finish() {
   logs_.counts.AppendSnapshot(database_.HandleOf(Column::kMeta), &batch_);
   logs_.digests.AppendSnapshot(database_.HandleOf(Column::kMeta), &batch_);
   logs_.kept.AppendSnapshot(database_.HandleOf(Column::kMeta), &batch_);
+  if (database_.has_value_log())
+    logs_.segments.AppendSnapshot(database_.HandleOf(Column::kMeta), &batch_);
   reclaimer_.AppendSums({}, /*is_last=*/true, &batch_);
   WriteBatchToDisk(true);
 }

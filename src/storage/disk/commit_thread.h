@@ -3,6 +3,7 @@
 
 // The one thread that writes to RocksDB. It takes all batches that are queued, writes them as one
 // atomic commit, syncs the log once, and announces the sequence up to which everything is durable.
+// Bodies go to the value log first (vlog/placer.h), and a commit that has some syncs that too.
 // While it syncs the next commit gathers, and goes on doing so for a moment (disk/gathering.h).
 //
 // What durable means is the setting's choice: with `always` the commit is synced; with `everysec`
@@ -31,6 +32,8 @@
 #include <condition_variable>
 #include <cstdint>
 #include <functional>
+#include <optional>
+#include <span>
 #include <string>
 #include <thread>
 #include <vector>
@@ -42,11 +45,13 @@
 #include "disk/gathering.h"
 #include "disk/mending.h"
 #include "disk/reclaimer.h"
+#include "disk/rewrite.h"
 #include "disk/stored_keys.h"
 #include "disk/summary_log.h"
 #include "rocks/rocks_options.h"
 #include "rocks/write_throttle.h"
 #include "store/store.h"
+#include "vlog/placer.h"
 
 namespace kindred {
 
@@ -62,8 +67,8 @@ struct CommitListeners {
 
 class CommitThread {
  public:
-  // The first three outlive the thread.
-  CommitThread(Database& database, StoredKeys& stored_keys, Reclaimer& reclaimer,
+  // The first four outlive the thread.
+  CommitThread(Database& database, StoredKeys& stored_keys, Reclaimer& reclaimer, ValueLog& log,
                const RocksSettings& settings, SummaryLogs logs);
   ~CommitThread() { Stop(); }
 
@@ -72,6 +77,11 @@ class CommitThread {
   void Stop();
 
   uint64_t Commit(Batch batch) { return queue_.Push(std::move(batch)); }
+  // For the reclaimers. Neither waits for room in the queue. The sequence is durable with the work.
+  uint64_t Submit(LogWork work);
+  bool WriteAgain(std::vector<Rewrite> rewrites);  // see RewriteAll
+  void set_log_pressure(double pressure) { log_pressure_ = pressure; }
+
   uint64_t last_sequence() const { return queue_.last_sequence(); }
   uint64_t durable() const { return durable_.load(std::memory_order_acquire); }
   // Waits until `sequence` is durable. False if that has not happened after `timeout`.
@@ -79,6 +89,7 @@ class CommitThread {
 
   // For the batches that are committed from now on.
   void set_fsync(AppendFsync fsync) { wanted_fsync_ = fsync; }
+  bool syncs_always() const { return wanted_fsync_ == AppendFsync::kAlways; }
 
   Freezes& freezes() { return freezes_; }
   WriteThrottle& throttle() { return throttle_; }
@@ -94,8 +105,14 @@ class CommitThread {
 
   void Run();
   bool CommitOnce();  // false: the disk failed, and the thread is to stop
-  void BuildBatch(const PendingCommit& commit);
+  uint64_t AskForCommit();
+  bool RaiseFormatFor(const PendingCommit& commit);
+  rocksdb::Status AddRewrites(std::span<const Rewrite> rewrites,
+                              std::vector<Batch::Change>* changes);
+  std::optional<Placed> Prepare(const PendingCommit& commit, bool* sync);
+  void BuildBatch(const PendingCommit& commit, std::span<const Batch::Change> changes);
   void KeepHighestFormat(const PendingCommit& commit);
+  rocksdb::Status WriteBodies(bool sync);
   bool WriteBatchToDisk(bool sync);
   bool TryUntilDone(const std::function<rocksdb::Status()>& step);
   rocksdb::Status CheckReserve();
@@ -119,15 +136,20 @@ class CommitThread {
   std::atomic<AppendFsync> wanted_fsync_{settings_.fsync};
   std::atomic<bool> healthy_{true};
   std::atomic<bool> is_damaged_{false};
+  std::atomic<double> log_pressure_{0};
 
   mutable Mutex mutex_;
   std::condition_variable_any announced_;
   std::string error_ GUARDED_BY(mutex_);
+  std::vector<LogWork> work_ GUARDED_BY(mutex_);
+  std::vector<Rewrite> rewrites_ GUARDED_BY(mutex_);
 
   // Of the commit thread.
   AppendFsync fsync_ = settings_.fsync;
   CommitListeners listeners_;
   SummaryLogs logs_;
+  Placer placer_;
+  bool is_finalized_ = false;           // `meta` has a finalized format
   std::vector<uint64_t> written_keys_;  // hashes of the records that the batch gives a value
   rocksdb::WriteBatch batch_;
   std::string format_;        // the highest that it has written

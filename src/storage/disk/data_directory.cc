@@ -13,6 +13,7 @@
 #include "base/upgrade.h"
 #include "disk/disk_probe.h"
 #include "disk/leftovers.h"
+#include "disk/log_plugins.h"
 #include "disk/meta_peek.h"
 #include "disk/reserve.h"
 #include "rocks/tables_alone.h"
@@ -89,7 +90,8 @@ absl::Status CheckNothingForeign(const std::string& dir, const std::string& expe
   std::error_code error;
   for (const fs::directory_entry& entry : fs::directory_iterator(dir, error)) {
     std::string name = entry.path().filename().string();
-    if (EndsWith(name, ".sst") || EndsWith(name, ".blob") || EndsWith(name, ".log")) {
+    if (EndsWith(name, ".sst") || EndsWith(name, ".blob") || EndsWith(name, ".log") ||
+        EndsWith(name, ".vlog")) {
       return Refuse(
           ExplainUnreadable(dir, fmt::format("it has {} but lost its file CURRENT", name)));
     }
@@ -132,12 +134,24 @@ void GiveBack(rocksdb::DB* db, const std::vector<rocksdb::ColumnFamilyHandle*>& 
   }
 }
 
-absl::StatusOr<std::vector<rocksdb::ColumnFamilyDescriptor>> PresentColumns(
-    const std::string& dir, const RocksSettings& settings) {
+using Families = std::vector<rocksdb::ColumnFamilyDescriptor>;
+
+Families AllColumns(const RocksSettings& settings, const std::shared_ptr<BackgroundPace>& pace) {
+  Families columns = MakeColumnFamilies(settings, pace);
+  columns.push_back(MakeLogColumn(columns[static_cast<size_t>(Column::kHints)].options));
+  return columns;
+}
+
+size_t ColumnsOfFormat(char format) {
+  return format >= kFormatOfValueLog ? kColumns + 1
+                                     : kColumns - (format < kFormatOfHeaders ? 1 : 0);
+}
+
+absl::StatusOr<Families> PresentColumns(const std::string& dir, const RocksSettings& settings) {
   std::vector<std::string> names;
   rocksdb::Status status = rocksdb::DB::ListColumnFamilies(MakeDbOptions(settings), dir, &names);
   if (!status.ok()) return Explain(dir, status);
-  std::vector<rocksdb::ColumnFamilyDescriptor> ours = MakeColumnFamilies(settings, nullptr);
+  std::vector<rocksdb::ColumnFamilyDescriptor> ours = AllColumns(settings, nullptr);
   std::vector<rocksdb::ColumnFamilyDescriptor> present;
   for (const std::string& name : names) {
     auto same_name = [&](const auto& descriptor) { return descriptor.name == name; };
@@ -160,12 +174,13 @@ absl::Status CheckLogs(const std::string& dir, const RocksSettings& settings) {
 
 // Looks at the column families that are there, before anything is changed.
 absl::Status CheckOwnDatabase(const std::string& dir, const RocksSettings& settings,
-                              bool* has_bodies) {
+                              size_t* columns) {
   const auto present = PresentColumns(dir, settings);
   if (!present.ok()) return present.status();
-  *has_bodies = std::ranges::any_of(
-      *present, [](const auto& each) { return each.name == kColumnNames.back(); });
-  if (present->size() == (*has_bodies ? kColumns : kColumns - 1)) return absl::OkStatus();
+  for (const rocksdb::ColumnFamilyDescriptor& each : *present) {
+    if (each.name == kColumnNames.back() || each.name == kLogColumnName) ++*columns;
+  }
+  if (present->size() == *columns) return absl::OkStatus();
 
   // Either somebody else's database, or one of ours whose creation was cut short.
   rocksdb::DB* opened = nullptr;
@@ -224,15 +239,18 @@ rocksdb::Status ReadFormat(const OpenDatabase& database, std::string* format) {
                           format);
 }
 
-rocksdb::Status CreateBodiesIfDue(OpenDatabase* database) {
-  if (database->handles.size() == kColumns) return {};
+rocksdb::Status CreateColumnsIfDue(OpenDatabase* database) {
   std::string format;
   rocksdb::Status status = ReadFormat(*database, &format);
-  if (!status.ok() || format.empty() || format[0] < kFormatOfHeaders) return status;
-  rocksdb::ColumnFamilyHandle* handle = nullptr;
-  status =
-      database->db->CreateColumnFamily(database->bodies.options, database->bodies.name, &handle);
-  if (handle != nullptr) database->handles.push_back(handle);
+  std::vector<rocksdb::ColumnFamilyHandle*>& handles = database->handles;
+  while (status.ok() && handles.size() < ColumnsOfFormat(format[0])) {
+    const rocksdb::ColumnFamilyDescriptor& column = database->columns[handles.size()];
+    rocksdb::ColumnFamilyHandle* handle = nullptr;
+    status = database->db->CreateColumnFamily(column.options, column.name, &handle);
+    if (handle != nullptr) handles.push_back(handle);
+    if (status.ok() && column.name == kLogColumnName)
+      status = database->db->SetOptions(handles.front(), {{"enable_blob_files", "false"}});
+  }
   return status;
 }
 
@@ -260,11 +278,11 @@ rocksdb::Status StoreTornMarker(const std::string& dir, const OpenDatabase& data
   return status;
 }
 
-using Families = std::vector<rocksdb::ColumnFamilyDescriptor>;
-
 absl::StatusOr<OpenDatabase> OpenToWrite(const std::string& dir, const RocksSettings& settings,
                                          const Families& columns, OpenDatabase database) {
   rocksdb::DBOptions options = MakeDbOptions(settings);
+  options.env = database.env.get();
+  options.wal_filter = database.log_cut.get();
   options.listeners = {database.errors, database.compression};
   database.files.reset(rocksdb::NewSstFileManager(
       options.env, nullptr, "", /*rate_bytes_per_sec=*/0, /*delete_existing_trash=*/true, nullptr,
@@ -275,9 +293,9 @@ absl::StatusOr<OpenDatabase> OpenToWrite(const std::string& dir, const RocksSett
       rocksdb::DB::Open(options, dir, columns, &database.handles, &opened);
   if (!opening.ok()) return Explain(dir, opening);
   database.db.reset(opened);
-  database.handles.reserve(kColumns);
+  database.handles.reserve(database.columns.size());
   absl::Status status = CheckOrWriteFormat(dir, database);
-  rocksdb::Status written = status.ok() ? CreateBodiesIfDue(&database) : rocksdb::Status();
+  rocksdb::Status written = status.ok() ? CreateColumnsIfDue(&database) : rocksdb::Status();
   if (status.ok() && written.ok()) written = StoreTornMarker(dir, database);
   if (!written.ok()) status = Explain(dir, written);
   if (!status.ok()) {
@@ -294,8 +312,9 @@ absl::StatusOr<OpenDatabase> OpenToRead(const std::string& dir, const RocksSetti
   rocksdb::Status opening = rocksdb::Env::Default()->LockFile(dir + "/LOCK", &database.lock);
   if (!opening.ok()) return Explain(dir, opening);
   rocksdb::DB* opened = nullptr;
-  opening = rocksdb::DB::OpenForReadOnly(MakeDbOptions(settings), dir, columns, &database.handles,
-                                         &opened);
+  rocksdb::DBOptions options = MakeDbOptions(settings);
+  options.wal_filter = database.log_cut.get();
+  opening = rocksdb::DB::OpenForReadOnly(options, dir, columns, &database.handles, &opened);
   database.db.reset(opened);
   // What cannot be opened so either is one whose creation was cut short, and wants to be written.
   const absl::Status status =
@@ -328,13 +347,14 @@ uint64_t BytesToOpen(const std::string& dir, const RocksSettings& settings) {
 
 absl::StatusOr<OpenDatabase> OpenDataDirectory(const std::string& dir,
                                                const RocksSettings& settings,
-                                               std::function<void()> on_failure) {
+                                               std::function<void()> on_failure,
+                                               std::function<rocksdb::Status()> sync_bodies) {
   absl::Status status = CreateDirectory(dir);
   if (!status.ok()) return status;
   std::error_code error;
   bool exists = fs::exists(fs::path(dir) / "CURRENT", error);
-  bool has_bodies = false;
-  status = exists ? CheckOwnDatabase(dir, settings, &has_bodies)
+  size_t present = ColumnsOfFormat(kFormatOfStrings);
+  status = exists ? CheckOwnDatabase(dir, settings, &present)
                   : CheckNothingForeign(dir, settings.expected_file);
   if (status.ok() && exists && !settings.accepts_log_gaps) status = CheckLogs(dir, settings);
   if (status.ok() && !exists) status = CheckSpace(dir, settings);
@@ -348,9 +368,17 @@ absl::StatusOr<OpenDatabase> OpenDataDirectory(const std::string& dir,
   OpenDatabase database;
   database.pace = std::make_shared<BackgroundPace>(settings.memtable_bytes);
   database.errors = std::make_shared<ErrorWatch>(std::move(on_failure));
-  Families columns = MakeColumnFamilies(settings, database.pace);
-  database.bodies = columns.back();
-  if (!has_bodies) columns.pop_back();
+  if (!sync_bodies) sync_bodies = [] { return rocksdb::Status(); };
+  database.env = WithBodiesSyncedFirst(*MakeDbOptions(settings).env, std::move(sync_bodies));
+  Families columns = database.columns = AllColumns(settings, database.pace);
+  columns.resize(present);
+  if (present == ColumnsOfFormat(kFormatOfValueLog)) {
+    columns.front().options.enable_blob_files = false;
+    auto cut = CutAtMissingBody(dir);
+    if (!cut.ok())
+      return Explain(dir, rocksdb::Status::IOError(std::string(cut.status().message())));
+    database.log_cut = *std::move(cut);
+  }
   if (exists) {
     const absl::Status disk = ProbeDiskOrGiveUpReserve(dir, BytesToOpen(dir, settings));
     if (!disk.ok()) return OpenToRead(dir, settings, columns, disk, std::move(database));
@@ -361,17 +389,18 @@ absl::StatusOr<OpenDatabase> OpenDataDirectory(const std::string& dir,
   return OpenToWrite(dir, settings, columns, std::move(database));
 }
 
-rocksdb::Status AddBodiesColumn(OpenDatabase* database) {
+rocksdb::Status RaiseFormat(OpenDatabase* database, char format) {
   rocksdb::ColumnFamilyHandle* const meta = database->handles[static_cast<size_t>(Column::kMeta)];
-  std::string format;
+  std::string before;
   rocksdb::WriteBatch batch;
   rocksdb::WriteOptions synced;
   synced.sync = true;
-  rocksdb::Status status = ReadFormat(*database, &format);
-  if (status.ok()) status = batch.Put(meta, kValueFormatKey, format);
-  if (status.ok()) status = batch.Put(meta, kFormatKey, {&kFormatOfHeaders, 1});
+  rocksdb::Status status = ReadFormat(*database, &before);
+  if (status.ok() && before[0] < kFormatOfHeaders)
+    status = batch.Put(meta, kValueFormatKey, before);
+  if (status.ok()) status = batch.Put(meta, kFormatKey, {&format, 1});
   if (status.ok()) status = database->db->Write(synced, &batch);
-  return status.ok() ? CreateBodiesIfDue(database) : status;
+  return status.ok() ? CreateColumnsIfDue(database) : status;
 }
 
 absl::StatusOr<std::vector<LogDamage>> FindDamage(const std::string& dir,

@@ -12,6 +12,7 @@
 
 #include <rocksdb/db.h>
 #include <rocksdb/sst_file_manager.h>
+#include <rocksdb/wal_filter.h>
 
 #include <cstdint>
 #include <functional>
@@ -36,12 +37,15 @@ inline constexpr const char* kImportMarkerName = "IMPORTING";
 // reason: but it can only be read, and `errors` has why from the start. Otherwise nobody could tell
 // a node to give space back.
 struct OpenDatabase {
+  std::unique_ptr<rocksdb::Env> env;
+  std::unique_ptr<rocksdb::WalFilter> log_cut;
   std::unique_ptr<rocksdb::DB> db;
   // In the order of MakeColumnFamilies. They are given back before `db` goes.
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
-  rocksdb::ColumnFamilyDescriptor bodies;  // which `handles` lacks before format 6
-  std::shared_ptr<BackgroundPace> pace;    // watches `db`, and is told before it is closed
-  std::shared_ptr<ErrorWatch> errors;      // of `db`
+  // Of format 7. `handles` lacks the last before that, and the last two before format 6.
+  std::vector<rocksdb::ColumnFamilyDescriptor> columns;
+  std::shared_ptr<BackgroundPace> pace;  // watches `db`, and is told before it is closed
+  std::shared_ptr<ErrorWatch> errors;    // of `db`
   std::shared_ptr<CompressionChoice> compression = std::make_shared<CompressionChoice>();
   std::shared_ptr<rocksdb::SstFileManager> files;  // deletes those of `db`; null if it only reads
   rocksdb::FileLock* lock = nullptr;  // RocksDB itself takes none for what it only reads
@@ -54,15 +58,16 @@ std::string ExplainUnreadable(std::string_view dir, std::string_view why);
 // what is to stay free in any case.
 uint64_t BytesToOpen(const std::string& dir, const RocksSettings& settings);
 
-// `on_failure` is called when RocksDB meets its first error, on any thread. DataLoss: files are
-// damaged.
+// `on_failure` is called when RocksDB meets its first error, and `sync_bodies` before it syncs a
+// log, both on any thread. DataLoss: files are damaged.
 absl::StatusOr<OpenDatabase> OpenDataDirectory(const std::string& dir,
                                                const RocksSettings& settings,
-                                               std::function<void()> on_failure = {});
+                                               std::function<void()> on_failure = {},
+                                               std::function<rocksdb::Status()> sync_bodies = {});
 
-// Syncs format 6, and then creates the column `bodies`. If a crash comes in between, the next start
-// does that. The other handles stay in place. REQUIRES: it lacks the column
-rocksdb::Status AddBodiesColumn(OpenDatabase* database);
+// Syncs format 6 or 7, and then creates its columns. If a crash comes in between, the next start
+// does that. The other handles stay in place. REQUIRES: it has a lower format
+rocksdb::Status RaiseFormat(OpenDatabase* database, char format);
 
 // What the logs have lost, oldest first. An error, too, if another process has the directory.
 absl::StatusOr<std::vector<LogDamage>> FindDamage(const std::string& dir,

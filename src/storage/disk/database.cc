@@ -9,6 +9,8 @@
 #include "disk/reserve.h"
 #include "rocks/properties.h"
 #include "rocks/write_throttle.h"
+#include "store/keys.h"
+#include "system/log.h"
 
 namespace kindred {
 
@@ -28,18 +30,32 @@ absl::StatusOr<std::unique_ptr<Database>> Database::Open(const std::string& dir,
 }
 
 absl::Status Database::OpenNow() {
-  auto opened = OpenDataDirectory(dir_, settings_, [this] {
+  const auto on_failure = [this] {
     std::lock_guard lock(on_failure_mutex_);
     if (on_failure_) on_failure_();
-  });
+  };
+  const auto sync_bodies = [this] {
+    ReaderLock lock(sync_bodies_mutex_);
+    return sync_bodies_ ? sync_bodies_() : rocksdb::Status();
+  };
+  auto opened = OpenDataDirectory(dir_, settings_, on_failure, sync_bodies);
   if (!opened.ok()) return opened.status();
   open_ = *std::move(opened);
-  bodies_ = open_.handles.size() == kColumns ? open_.handles.back() : nullptr;
+  FindLaterColumns();
   shape_ = LevelShape::For(0, settings_.memtable_bytes);
   is_dense_ = true;
   is_closing_ = false;
   if (!is_read_only()) FitLevels();
   return absl::OkStatus();
+}
+
+void Database::FindLaterColumns() {
+  const auto find = [this](Column column) {
+    const auto index = static_cast<size_t>(column);
+    return index < open_.handles.size() ? open_.handles[index] : nullptr;
+  };
+  bodies_ = find(Column::kBodies);
+  log_column_ = find(kLogColumn);
 }
 
 // Where that fails the levels stay as they are, until the next time.
@@ -61,10 +77,12 @@ void Database::FitCompression() {
     is_dense_ = dense;
 }
 
-bool Database::TakeSnapshot(uint64_t name) {
+bool Database::TakeSnapshot(uint64_t name, std::shared_ptr<ValueLog::Pin> pin) {
   const auto take = [&](rocksdb::DB& db, rocksdb::ColumnFamilyHandle*) {
     std::lock_guard lock(snapshots_mutex_);
-    snapshots_[name] = std::make_shared<rocksdb::ManagedSnapshot>(&db);
+    snapshots_[name] = {new rocksdb::ManagedSnapshot(&db),
+                        [pin](rocksdb::ManagedSnapshot* snapshot) { delete snapshot; }};
+    if (pin != nullptr) pin->Narrow();
     return rocksdb::Status::OK();
   };
   return Read(Column::kRecords, take).ok();
@@ -74,6 +92,19 @@ void Database::ReleaseSnapshot(uint64_t name) {
   const auto release = [&](rocksdb::DB&, rocksdb::ColumnFamilyHandle*) {
     std::lock_guard lock(snapshots_mutex_);
     snapshots_.erase(name);
+    return rocksdb::Status::OK();
+  };
+  Read(Column::kRecords, release).PermitUncheckedError();
+}
+
+void Database::CancelSnapshots() {
+  const auto release = [this](rocksdb::DB&, rocksdb::ColumnFamilyHandle*) {
+    if (has_snapshots()) {
+      Log(LogLevel::kWarning,
+          "a backup or export is cancelled, because its snapshot keeps more dead data than the "
+          "disk has room left");
+    }
+    ReleaseSnapshots();
     return rocksdb::Status::OK();
   };
   Read(Column::kRecords, release).PermitUncheckedError();
@@ -120,13 +151,13 @@ rocksdb::Status Database::SyncLog() {
   return status;
 }
 
-rocksdb::Status Database::AddBodies() {
+rocksdb::Status Database::RaiseFormat(char format) {
   std::lock_guard lock(log_mutex_);
   rocksdb::Status status = failure();
-  if (!status.ok() || has_bodies()) return status;
-  status = AddBodiesColumn(&open_);
+  if (!status.ok() || (format < kFormatOfValueLog ? has_bodies() : has_value_log())) return status;
+  status = kindred::RaiseFormat(&open_, format);
   open_.errors->Note(status);
-  if (status.ok()) bodies_ = open_.handles.back();
+  if (status.ok()) FindLaterColumns();
   return status;
 }
 
@@ -167,6 +198,11 @@ double Database::Pressure() {
 void Database::OnFailure(std::function<void()> on_failure) {
   std::lock_guard lock(on_failure_mutex_);
   on_failure_ = std::move(on_failure);
+}
+
+void Database::SyncBodiesBy(std::function<rocksdb::Status()> sync_bodies) {
+  std::lock_guard lock(sync_bodies_mutex_);
+  sync_bodies_ = std::move(sync_bodies);
 }
 
 rocksdb::Status Database::failure() const {

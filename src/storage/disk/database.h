@@ -29,6 +29,8 @@
 #include "disk/data_directory.h"
 #include "rocks/level_shape.h"
 #include "rocks/rocks_options.h"
+#include "vlog/place.h"
+#include "vlog/value_log.h"
 
 namespace kindred {
 
@@ -55,17 +57,19 @@ class Database {
   bool is_read_only() const { return open_.lock != nullptr; }
 
   // Snapshots, by name; from any thread. They go when the database is closed or opened again.
-  bool TakeSnapshot(uint64_t name);
+  bool TakeSnapshot(uint64_t name, std::shared_ptr<ValueLog::Pin> pin = nullptr);
   void ReleaseSnapshot(uint64_t name);
+  void CancelSnapshots();
   bool has_snapshots() const;
   // Null: there is none. REQUIRES: it is called, and its result dropped, within a Read
   std::shared_ptr<rocksdb::ManagedSnapshot> FindSnapshot(uint64_t name) const;
 
   rocksdb::Status Write(const rocksdb::WriteOptions& options, rocksdb::WriteBatch* batch);
   rocksdb::Status SyncLog();
-  // Raises the directory to format 6, unless it has that.
-  rocksdb::Status AddBodies();
+  // Raises the directory to format 6 or 7, unless it has that.
+  rocksdb::Status RaiseFormat(char format);
   bool has_bodies() const { return bodies_ != nullptr; }
+  bool has_value_log() const { return log_column_ != nullptr; }
   // Begins a flush, unless the column has one waiting: more would stall the writes.
   bool TryFlush(Column column);
 
@@ -79,6 +83,9 @@ class Database {
   // none. `on_failure` is called when one comes, on any thread.
   rocksdb::Status failure() const;
   void OnFailure(std::function<void()> on_failure);
+  void NoteFailure(const rocksdb::Status& error) const { open_.errors->Note(error); }
+  // It is called before each sync of the log, on any thread, until Close.
+  void SyncBodiesBy(std::function<rocksdb::Status()> sync_bodies);
 
   // Opens it again, if the disk takes as much as that needs. Until it has succeeded, failure() is
   // an error. Where the disk does not take it, the old one goes on being read.
@@ -86,6 +93,7 @@ class Database {
 
   // For what is written; as long as it is not opened again. Null: it lacks the column.
   rocksdb::ColumnFamilyHandle* HandleOf(Column column) const {
+    if (column == kLogColumn) return log_column_;
     return column == Column::kBodies ? bodies_.load() : open_.handles[static_cast<size_t>(column)];
   }
   rocksdb::DB* db() const { return open_.db.get(); }
@@ -102,7 +110,8 @@ class Database {
       : dir_(dir), settings_(settings) {}
 
   absl::Status OpenNow();
-  void ReleaseSnapshots() REQUIRES(mutex_);
+  void ReleaseSnapshots();
+  void FindLaterColumns();
   void FitLevels();
   void FitCompression();
 
@@ -110,13 +119,16 @@ class Database {
   const RocksSettings settings_;
   Mutex on_failure_mutex_;
   std::function<void()> on_failure_ GUARDED_BY(on_failure_mutex_);
+  SharedMutex sync_bodies_mutex_;
+  std::function<rocksdb::Status()> sync_bodies_ GUARDED_BY(sync_bodies_mutex_);
   std::atomic<bool> reopening_{false};  // keeps readers from holding a Reopen up for ever
   std::atomic<bool> is_closing_{false};
   // A flush touches the log, so none may begin between a failed write and the note of its error.
   Mutex log_mutex_;
   mutable SharedMutex mutex_;
   OpenDatabase open_;  // written under mutex_, by the writing thread
-  std::atomic<rocksdb::ColumnFamilyHandle*> bodies_{nullptr};  // it may come while others read
+  // These may come while others read.
+  std::atomic<rocksdb::ColumnFamilyHandle*> bodies_{nullptr}, log_column_{nullptr};
   mutable Mutex snapshots_mutex_;
   std::map<uint64_t, std::shared_ptr<rocksdb::ManagedSnapshot>> snapshots_
       GUARDED_BY(snapshots_mutex_);

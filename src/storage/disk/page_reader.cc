@@ -2,9 +2,11 @@
 
 #include <chrono>
 #include <memory>
+#include <optional>
 #include <string_view>
 
 #include "base/bytes.h"
+#include "disk/rocks_index.h"
 #include "store/header.h"
 #include "store/keys.h"
 
@@ -43,14 +45,22 @@ std::string SomeSlotsBehind(const std::string& from) {
 }  // namespace
 
 rocksdb::Status PageReader::Read(Page* page, const rocksdb::Snapshot* snapshot,
-                                 rocksdb::ColumnFamilyHandle* bodies) {
+                                 const Bodies* bodies) {
   snapshot_ = snapshot;
-  if (bodies != nullptr) {
-    rocksdb::ReadOptions options;
-    options.snapshot = snapshot;
-    options.fill_cache = false;
-    bodies_.reset(db_.NewIterator(options, bodies));
+  bodies_ = bodies;
+  rocksdb::Status status = ReadEntries(page);
+  if (!status.ok() || logged_.empty()) return status;
+  std::vector<BodyPlace> places;
+  for (const auto& [index, locator] : logged_) places.push_back(locator.place);
+  bodies->log.Prefetch(std::move(places));
+  for (const auto& [index, locator] : logged_) {
+    Entry& entry = (*page)[index];
+    if (status.ok()) status = AsRocksStatus(bodies->log.Read(entry.key, locator, &entry.value));
   }
+  return status;
+}
+
+rocksdb::Status PageReader::ReadEntries(Page* page) {
   rocksdb::Status status = ReadRange(request_.from, request_.until,
                                      request_.column == Column::kRecords ? skipped_max_ : 0, page);
   if (!status.IsIncomplete()) return status;
@@ -87,21 +97,34 @@ rocksdb::Status PageReader::ReadRange(const std::string& from, const std::string
       break;
     }
     page->push_back({it->key().ToString(), it->value().ToString()});
-    if (rocksdb::Status status = AppendBody(&page->back()); !status.ok()) return status;
+    if (rocksdb::Status status = AddBody(page); !status.ok()) return status;
     bytes_ += page->back().key.size() + page->back().value.size();
     it->Next();
   }
   return it->status();
 }
 
-// An iterator reads the blob of each key that it comes to, so it is moved only for a wanted one.
-rocksdb::Status PageReader::AppendBody(Entry* entry) {
-  if (bodies_ == nullptr || !HasHeader(entry->value)) return {};
-  const auto is_there = [&] { return bodies_->Valid() && bodies_->key() == entry->key; };
-  if (bodies_->Valid()) bodies_->Next();
-  if (!is_there() && bodies_->status().ok()) bodies_->Seek(entry->key);
-  if (is_there()) entry->value.append(bodies_->value().ToStringView());
-  return bodies_->status();
+// Of the last entry. Those of the value log are read together, at the end. An iterator reads the
+// blob of each key that it comes to, so it is moved only for a wanted one.
+rocksdb::Status PageReader::AddBody(Page* page) {
+  Entry& entry = page->back();
+  if (bodies_ == nullptr || !HasHeader(entry.value)) return {};
+  if (const std::optional<Locator> locator = TakeLocator(&entry.value)) {
+    logged_.emplace_back(page->size() - 1, *locator);
+    bytes_ += locator->value_bytes;
+    return {};
+  }
+  if (old_bodies_ == nullptr) {
+    rocksdb::ReadOptions options;
+    options.snapshot = snapshot_;
+    options.fill_cache = false;
+    old_bodies_.reset(db_.NewIterator(options, bodies_->column));
+  }
+  const auto is_there = [&] { return old_bodies_->Valid() && old_bodies_->key() == entry.key; };
+  if (old_bodies_->Valid()) old_bodies_->Next();
+  if (!is_there() && old_bodies_->status().ok()) old_bodies_->Seek(entry.key);
+  if (is_there()) entry.value.append(old_bodies_->value().ToStringView());
+  return old_bodies_->status();
 }
 
 }  // namespace kindred

@@ -10,8 +10,11 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "store/store.h"
+#include "vlog/body_reader.h"
 
 namespace kindred {
 
@@ -22,22 +25,31 @@ class PageReader {
              uint64_t skipped_max = 50'000)
       : db_(db), column_(column), request_(request), skipped_max_(skipped_max) {}
 
-  // With `bodies`, each header gets its body (store/header.h). That REQUIRES a snapshot.
+  // Where the bodies of headers are (store/header.h).
+  struct Bodies {
+    rocksdb::ColumnFamilyHandle* column;  // of format 6
+    BodyReader& log;
+  };
+  // With `bodies`, each header gets its body. That REQUIRES a snapshot. Without, it keeps its
+  // locator (vlog/place.h).
   rocksdb::Status Read(Page* page, const rocksdb::Snapshot* snapshot = nullptr,
-                       rocksdb::ColumnFamilyHandle* bodies = nullptr);
+                       const Bodies* bodies = nullptr);
 
  private:
+  rocksdb::Status ReadEntries(Page* page);
   // Adds what lies in the range; `skipped_max` 0: all of it.
   rocksdb::Status ReadRange(const std::string& from, const std::string& until, uint64_t skipped_max,
                             Page* page);
-  rocksdb::Status AppendBody(Entry* entry);
+  rocksdb::Status AddBody(Page* page);
 
   rocksdb::DB& db_;
   rocksdb::ColumnFamilyHandle* const column_;
   const ScanRequest& request_;
   const uint64_t skipped_max_;
   const rocksdb::Snapshot* snapshot_ = nullptr;
-  std::unique_ptr<rocksdb::Iterator> bodies_;
+  const Bodies* bodies_ = nullptr;
+  std::unique_ptr<rocksdb::Iterator> old_bodies_;
+  std::vector<std::pair<size_t, Locator>> logged_;  // by their places in the page
   size_t bytes_ = 0;
 };
 

@@ -33,10 +33,11 @@ uint64_t MinusOrZero(uint64_t bytes, uint64_t less) { return bytes - std::min(by
 }  // namespace
 
 Reclaimer::Reclaimer(Database& database, const RocksSettings& settings,
-                     std::function<uint64_t()> free_bytes)
+                     std::function<uint64_t()> free_bytes, RewriteAll rewrite)
     : database_(database),
       settings_(settings),
       free_bytes_(std::move(free_bytes)),
+      rewrite_(std::move(rewrite)),
       policy_{.memtable_bytes = settings.memtable_bytes} {
   LoadSums();
   Measure();

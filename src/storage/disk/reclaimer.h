@@ -27,6 +27,7 @@
 #include "base/mutex.h"
 #include "disk/database.h"
 #include "disk/reclaim_pass.h"
+#include "disk/rewrite.h"
 #include "rocks/garbage_policy.h"
 #include "rocks/properties.h"
 #include "store/batch.h"
@@ -36,8 +37,8 @@ namespace kindred {
 class Reclaimer final : private ReclaimPass::Owner {
  public:
   // `database` outlives it. `free_bytes` measures its disk.
-  Reclaimer(Database& database, const RocksSettings& settings,
-            std::function<uint64_t()> free_bytes);
+  Reclaimer(Database& database, const RocksSettings& settings, std::function<uint64_t()> free_bytes,
+            RewriteAll rewrite = {});
   ~Reclaimer() { Stop(); }
 
   void Start();
@@ -99,6 +100,7 @@ class Reclaimer final : private ReclaimPass::Owner {
   Database& database_;
   const RocksSettings settings_;
   const std::function<uint64_t()> free_bytes_;
+  const RewriteAll rewrite_;
 
   Values records_{Column::kRecords}, bodies_{Column::kBodies};
   // Since the start; they only grow.

@@ -11,14 +11,17 @@
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
+#include <filesystem>
 #include <numeric>
 #include <utility>
 
 #include "base/hex.h"
 #include "disk/data_directory.h"
 #include "disk/disk_probe.h"
+#include "disk/log_walks.h"
 #include "disk/page_reader.h"
 #include "disk/reserve.h"
+#include "disk/rocks_index.h"
 #include "disk/rocks_snapshot.h"
 #include "rocks/page_cache_reads.h"
 #include "store/header.h"
@@ -78,13 +81,13 @@ rocksdb::Status GetUnpatched(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handl
   return status;
 }
 
-rocksdb::Status GetFromPageCache(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle,
-                                 std::string_view key, std::string* value) {
+// `read` appends to `value`.
+rocksdb::Status FromPageCache(const std::string& value, absl::FunctionRef<rocksdb::Status()> read) {
   PageCacheOnly scope;
-  const rocksdb::Status status = GetUnpatched(db, handle, rocksdb::kReadAllTier, key, value);
+  const rocksdb::Status status = read();
   if (scope.bytes() != 0)
     read_budget_bytes -=
-        std::min(read_budget_bytes, std::max({scope.bytes(), value->size(), kReadCostMin}));
+        std::min(read_budget_bytes, std::max({scope.bytes(), value.size(), kReadCostMin}));
   return scope.is_refused() ? rocksdb::Status::Incomplete() : status;
 }
 
@@ -143,6 +146,20 @@ absl::Status CheckColumnsOfStart(const Database& database, const RocksSettings& 
   return absl::OkStatus();
 }
 
+// Segments are small beside the disk, which has to keep room for one relocation.
+SegmentSizes SegmentSizesFor(const std::string& dir, const RocksSettings& settings) {
+  constexpr uint64_t kSegmentsOfDiskMin = 128;
+  std::error_code error;  // which makes the capacity the highest number
+  const uint64_t capacity = std::filesystem::space(dir, error).capacity;
+  return {.least = settings.memtable_bytes / 4,
+          .most = std::clamp<uint64_t>(capacity / kSegmentsOfDiskMin, 1u << 16, 1u << 30)};
+}
+
+// The value log gets a third of the files that the store may keep open.
+size_t OpenSegmentsMax(const RocksSettings& settings) {
+  return settings.open_files_max < 0 ? SIZE_MAX : static_cast<size_t>(settings.open_files_max / 3);
+}
+
 [[noreturn]] void EndAtStart(const rocksdb::Status& status) {
   fmt::print(stderr, "kindred: the data cannot be read, so this node does not start: {}\n",
              status.ToString());
@@ -154,40 +171,73 @@ absl::Status CheckColumnsOfStart(const Database& database, const RocksSettings& 
 
 absl::StatusOr<std::unique_ptr<RocksStore>> RocksStore::Open(const std::string& dir,
                                                              const RocksSettings& settings) {
-  auto database = Database::Open(dir, settings);
+  RocksSettings of_rocksdb = settings;
+  if (settings.open_files_max >= 0)
+    of_rocksdb.open_files_max -= static_cast<int>(OpenSegmentsMax(settings));
+  auto database = Database::Open(dir, of_rocksdb);
   if (!database.ok()) return database.status();
   SummaryLogs logs;
   rocksdb::ColumnFamilyHandle* meta = (*database)->HandleOf(Column::kMeta);
   absl::Status status = logs.counts.Load((*database)->db(), meta);
   if (status.ok()) status = logs.digests.Load((*database)->db(), meta);
   if (status.ok()) status = logs.kept.Load((*database)->db(), meta);
+  if (status.ok()) status = logs.segments.Load((*database)->db(), meta);
   if (status.ok()) status = CheckColumnsOfStart(**database, settings);
   if (!status.ok()) {
     return absl::DataLossError(ExplainUnreadable(dir, std::string(status.message())));
   }
+  const SegmentFolder folder(dir, 0);
+  const absl::StatusOr<SegmentFileSizes> segments = folder.List();
+  if (!segments.ok())
+    return absl::UnavailableError(ExplainUnreadable(dir, std::string(segments.status().message())));
+  const uint64_t missing = MissingSegment(logs.segments.summary(), *segments);
+  if (missing != 0 && !settings.accepts_log_gaps) {
+    return absl::DataLossError(
+        fmt::format("the file {} is missing; put it back, or `kindred salvage {}` drops the keys "
+                    "whose values it had",
+                    folder.PathOf(missing), dir));
+  }
   return std::unique_ptr<RocksStore>(
-      new RocksStore(*std::move(database), settings, std::move(logs)));
+      new RocksStore(*std::move(database), settings, std::move(logs), *segments));
 }
 
 RocksStore::RocksStore(std::unique_ptr<Database> database, const RocksSettings& settings,
-                       SummaryLogs logs)
+                       SummaryLogs logs, const SegmentFileSizes& segments)
     : settings_(settings),
       database_(std::move(database)),
+      segments_(dir(), OpenSegmentsMax(settings)),
+      value_log_(segments_, segments, logs.segments.summary(), SegmentSizesFor(dir(), settings)),
+      lacks_segment_(MissingSegment(logs.segments.summary(), segments) != 0),
       stored_keys_(*database_, settings.memtable_bytes / 2),
-      reclaimer_(*database_, settings, [this] { return FreeDiskBytes(dir()); }),
+      reclaimer_(
+          *database_, settings, [this] { return FreeDiskBytes(dir()); },
+          [this](std::vector<Rewrite> all) { return commit_thread_->WriteAgain(std::move(all)); }),
       counts_at_open_(logs.counts.summary()),
       digests_at_open_(logs.digests.summary().Known()),
       kept_at_open_(logs.kept.summary()),
-      commit_thread_(std::make_unique<CommitThread>(*database_, stored_keys_, reclaimer_, settings,
-                                                    std::move(logs))) {}
+      commit_thread_(std::make_unique<CommitThread>(*database_, stored_keys_, reclaimer_,
+                                                    value_log_, settings, std::move(logs))),
+      log_reclaimer_(
+          {*database_, value_log_, *commit_thread_, settings.memtable_bytes,
+           [this] {
+             const uint64_t free_bytes = FreeDiskBytes(dir());
+             const auto beyond = [&](uint64_t kept) {
+               return free_bytes - std::min(free_bytes, kept);
+             };
+             return LogPolicy::Space{beyond(FreeBytesNeeded()), beyond(LeastFreeBytes(settings_))};
+           },
+           [this](const rocksdb::Status& error) { NoteUnreadable(error); }}) {}
 
 void RocksStore::Start(CommitListeners listeners) {
   started_.store(true, std::memory_order_release);
   commit_thread_->Start(std::move(listeners));
+  if (settings_.accepts_log_gaps) return;  // a body may lack its listing until it is counted again
   reclaimer_.Start();
+  log_reclaimer_.Start();
 }
 
 void RocksStore::Close() {
+  log_reclaimer_.Stop();
   commit_thread_->Stop();
   stored_keys_.Stop();
   database_->BeginClosing();
@@ -221,12 +271,21 @@ Found RocksStore::GetAtOnce(Column column, std::string_view key, std::string* va
         // In RocksDB 9.10, GetMergeOperands on a read-only database fails an assertion.
         if (database_->is_read_only()) return rocksdb::Status::Incomplete();
         const auto append = [&](rocksdb::ColumnFamilyHandle* from) {
-          return reads_files ? GetFromPageCache(db, from, key, value)
-                             : GetUnpatched(db, from, rocksdb::kBlockCacheTier, key, value);
+          if (!reads_files) return GetUnpatched(db, from, rocksdb::kBlockCacheTier, key, value);
+          return FromPageCache(
+              *value, [&] { return GetUnpatched(db, from, rocksdb::kReadAllTier, key, value); });
         };
         value->clear();
         rocksdb::Status first = append(handle);
-        if (!first.ok() || !is_record || omits_body || !HasHeader(*value)) return first;
+        if (!first.ok() || !is_record || !HasHeader(*value)) return first;
+        const std::optional<Locator> locator = TakeLocator(value);
+        if (omits_body) return first;
+        if (locator.has_value()) {
+          if (!reads_files || locator->patches != 0 ||
+              locator->value_bytes > PageCacheOnly::kReadBytesMax)
+            return rocksdb::Status::Incomplete();
+          return FromPageCache(*value, [&] { return ReadBody(key, *locator, value); });
+        }
         const bool has_body =
             database_->has_bodies() && append(database_->HandleOf(Column::kBodies)).ok();
         return has_body ? first : rocksdb::Status::Incomplete();
@@ -239,20 +298,34 @@ Found RocksStore::GetAtOnce(Column column, std::string_view key, std::string* va
   return found;
 }
 
+rocksdb::Status RocksStore::ReadBody(std::string_view key, const Locator& locator,
+                                     std::string* value, const rocksdb::Snapshot* snapshot) const {
+  if (!database_->has_value_log()) return rocksdb::Status::Corruption("a header does not decode");
+  RocksIndex index(*database_, snapshot);
+  return AsRocksStatus(BodyReader(segments_, index).Read(key, locator, value));
+}
+
 rocksdb::Status RocksStore::ReadValid(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle,
                                       const rocksdb::ReadOptions& options, Column column,
                                       std::string_view key, std::string* value,
                                       bool omits_body) const {
   rocksdb::Status status = db.Get(options, handle, SliceOf(key), value);
   if (!status.ok()) return status;
+  const std::optional<Locator> locator =
+      column == Column::kRecords ? TakeLocator(value) : std::nullopt;
   if (column != Column::kRecords || omits_body || !HasHeader(*value) || !database_->has_bodies())
     return CheckEntry(settings_, column, key, *value, omits_body);
-  rocksdb::PinnableSlice body;
-  status = db.Get(options, database_->HandleOf(Column::kBodies), SliceOf(key), &body);
-  if (!status.ok() && !status.IsNotFound()) return status;
-  status = CheckEntry(settings_, column, key, value->append(body.ToStringView()));
-  if (status.ok() || options.snapshot != nullptr) return status;
+  if (locator.has_value()) {
+    status = ReadBody(key, *locator, value, options.snapshot);
+  } else {
+    rocksdb::PinnableSlice body;
+    status = db.Get(options, database_->HandleOf(Column::kBodies), SliceOf(key), &body);
+    value->append(body.ToStringView());
+  }
+  if (status.ok() || status.IsNotFound()) status = CheckEntry(settings_, column, key, *value);
+  if (!status.IsCorruption() || options.snapshot != nullptr) return status;
   // A write may have come between the two reads. A snapshot takes the database's mutex.
+  const ValueLog::Pin pin(value_log_);
   rocksdb::ManagedSnapshot snapshot(&db);
   rocksdb::ReadOptions at_once = options;
   at_once.snapshot = snapshot.snapshot();
@@ -261,14 +334,24 @@ rocksdb::Status RocksStore::ReadValid(rocksdb::DB& db, rocksdb::ColumnFamilyHand
 
 rocksdb::Status RocksStore::ReadValidPage(rocksdb::DB& db, const ScanRequest& request,
                                           const rocksdb::Snapshot* snapshot, Page* page) const {
-  const bool has_bodies = request.column == Column::kRecords && !request.omits_bodies;
+  const bool is_of_records = request.column == Column::kRecords;
+  const bool wants_bodies = is_of_records && !request.omits_bodies;
+  std::optional<ValueLog::Pin> pin;
   std::optional<rocksdb::ManagedSnapshot> own;
-  if (has_bodies && snapshot == nullptr) snapshot = own.emplace(&db).snapshot();
+  if (wants_bodies && snapshot == nullptr) {
+    pin.emplace(value_log_);
+    snapshot = own.emplace(&db).snapshot();
+  }
+  RocksIndex index(*database_, snapshot);
+  BodyReader log(segments_, index);
+  const PageReader::Bodies bodies{database_->HandleOf(Column::kBodies), log};
   rocksdb::Status status =
       PageReader(db, database_->HandleOf(request.column), request)
-          .Read(page, snapshot, has_bodies ? database_->HandleOf(Column::kBodies) : nullptr);
-  for (auto entry = page->begin(); entry != page->end() && status.ok(); ++entry)
+          .Read(page, snapshot, wants_bodies && bodies.column != nullptr ? &bodies : nullptr);
+  for (auto entry = page->begin(); entry != page->end() && status.ok(); ++entry) {
+    if (is_of_records && request.omits_bodies) TakeLocator(&entry->value);
     status = CheckEntry(settings_, request.column, entry->key, entry->value, request.omits_bodies);
+  }
   return status;
 }
 
@@ -279,15 +362,43 @@ Found RocksStore::Load(Column column, std::string_view key, std::string* value) 
   return found ? Found::kFound : Found::kMissing;
 }
 
+// Takes those out of `wanted` that are in the value log. The first of them is always read.
+void RocksStore::ReadBodiesTogether(std::span<const std::string> keys, std::vector<size_t>* wanted,
+                                    std::span<std::string> values, std::span<Found> found) const {
+  std::vector<std::pair<size_t, Locator>> logged;
+  std::vector<BodyPlace> later;
+  uint64_t bytes = 0;
+  std::erase_if(*wanted, [&](size_t i) {
+    const std::optional<Locator> locator = TakeLocator(&values[i]);
+    if (!locator.has_value()) return false;
+    found[i] = Found::kNotInMemory;
+    if (bytes > kLoadedTogetherBytes) return true;
+    bytes += locator->value_bytes;
+    later.push_back(locator->place);
+    logged.emplace_back(i, *locator);
+    return true;
+  });
+  RocksIndex index(*database_);
+  if (later.size() > 1) BodyReader(segments_, index).Prefetch(std::move(later));
+  for (const auto& [i, locator] : logged)
+    found[i] = FoundOf(ReadBody(keys[i], locator, &values[i]));
+}
+
 std::vector<Found> RocksStore::TryLoad(std::span<const std::string> keys,
-                                       std::vector<std::string>* values) {
+                                       std::vector<std::string>* values,
+                                       std::span<const uint8_t> omits_bodies) {
+  const auto omits = [&](size_t i) { return !omits_bodies.empty() && omits_bodies[i] != 0; };
   std::vector<Found> found(keys.size(), Found::kNotInMemory);
   values->assign(keys.size(), {});
   const auto look_up = [&](rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle) {
     std::vector<size_t> wanted(keys.size());
     std::iota(wanted.begin(), wanted.end(), 0);
     AppendTogether(db, handle, keys, wanted, *values, found);
-    std::erase_if(wanted, [&](size_t i) { return !HasHeader((*values)[i]); });
+    std::erase_if(wanted, [&](size_t i) {
+      if (omits(i)) TakeLocator(&(*values)[i]);
+      return omits(i) || !HasHeader((*values)[i]);
+    });
+    ReadBodiesTogether(keys, &wanted, *values, found);
     if (database_->has_bodies())
       AppendTogether(db, database_->HandleOf(Column::kBodies), keys, wanted, *values, found);
     for (size_t i = 0; i < keys.size(); ++i) {
@@ -295,8 +406,8 @@ std::vector<Found> RocksStore::TryLoad(std::span<const std::string> keys,
       if (found[i] == Found::kNotInMemory || (found[i] == Found::kMissing && value.empty()))
         continue;
       // A write may have come between the header and the body.
-      if (!CheckEntry(settings_, Column::kRecords, keys[i], value).ok())
-        found[i] = FoundOf(ReadValid(db, handle, {}, Column::kRecords, keys[i], &value));
+      if (!CheckEntry(settings_, Column::kRecords, keys[i], value, omits(i)).ok())
+        found[i] = FoundOf(ReadValid(db, handle, {}, Column::kRecords, keys[i], &value, omits(i)));
       if (found[i] != Found::kFound) value.clear();
     }
     return rocksdb::Status::OK();
@@ -342,7 +453,7 @@ void RocksStore::FreeDeleted() {
     options.allow_write_stall = true;
     return db.Flush(options, handle);
   };
-  for (size_t column = 0; column < kColumns; ++column) {
+  for (size_t column = 0; column <= static_cast<size_t>(kLogColumn); ++column) {
     database_->Read(static_cast<Column>(column), flush).PermitUncheckedError();
   }
 }
@@ -367,7 +478,7 @@ void RocksStore::ReadColumn(Column column, ReadSnapshot read) {
 
 bool RocksStore::Freeze(uint64_t snapshot, uint64_t frozen_ms_max) {
   commit_thread_->freezes().Begin(snapshot, std::chrono::milliseconds(frozen_ms_max));
-  if (database_->TakeSnapshot(snapshot)) return true;
+  if (database_->TakeSnapshot(snapshot, std::make_shared<ValueLog::Pin>(value_log_))) return true;
   Thaw(snapshot);
   return false;
 }
@@ -400,23 +511,31 @@ std::optional<StoredDigests> RocksStore::DigestsOfSnapshot(uint64_t snapshot) {
 
 // A compaction may delete the file meanwhile, which cuts it short. Then the next attempt does not
 // list it.
+rocksdb::Status RocksStore::VerifyTable(uint32_t share, uint32_t shares, uint64_t after,
+                                        VerifiedFile* next) {
+  rocksdb::DB& db = *database_->db();
+  std::vector<rocksdb::LiveFileMetaData> files;
+  db.GetLiveFilesMetaData(&files);
+  std::erase_if(files, [&](const rocksdb::LiveFileMetaData& file) {
+    return file.file_number <= after || file.file_number % shares != share;
+  });
+  *next = {};
+  if (files.empty()) return rocksdb::Status::OK();
+  const auto& file = *std::ranges::min_element(files, {}, &rocksdb::LiveFileMetaData::file_number);
+  *next = {file.file_number, file.size};
+  const std::string path = file.db_path + file.name;
+  const rocksdb::Status checked = rocksdb::VerifySstFileChecksum({}, {}, path);
+  return db.GetEnv()->FileExists(path).ok() ? checked : rocksdb::Status::PathNotFound();
+}
+
 std::optional<VerifiedFile> RocksStore::VerifyFile(uint32_t share, uint32_t shares,
                                                    uint64_t after) {
   VerifiedFile next;
-  const auto verify = [&](rocksdb::DB& db, rocksdb::ColumnFamilyHandle*) {
-    std::vector<rocksdb::LiveFileMetaData> files;
-    db.GetLiveFilesMetaData(&files);
-    std::erase_if(files, [&](const rocksdb::LiveFileMetaData& file) {
-      return file.file_number <= after || file.file_number % shares != share;
-    });
-    next = {};
-    if (files.empty()) return rocksdb::Status::OK();
-    const auto& file =
-        *std::ranges::min_element(files, {}, &rocksdb::LiveFileMetaData::file_number);
-    next = {file.file_number, file.size};
-    const std::string path = file.db_path + file.name;
-    const rocksdb::Status checked = rocksdb::VerifySstFileChecksum({}, {}, path);
-    return db.GetEnv()->FileExists(path).ok() ? checked : rocksdb::Status::PathNotFound();
+  const auto verify = [&](rocksdb::DB&, rocksdb::ColumnFamilyHandle*) {
+    rocksdb::Status status = VerifyTable(share, shares, after, &next);
+    if (next.number != 0 || !database_->has_value_log()) return status;
+    RocksIndex index(*database_);
+    return AsRocksStatus(VerifyBodies(value_log_, index, {share, shares}, after, &next));
   };
   rocksdb::Status status = database_->Read(Column::kRecords, verify);
   for (int reads = 1; !status.ok() && reads < kReadsAtOnce; ++reads)
@@ -424,6 +543,29 @@ std::optional<VerifiedFile> RocksStore::VerifyFile(uint32_t share, uint32_t shar
   if (status.ok()) return next;
   if (status.IsCorruption()) NoteUnreadable(status);
   return std::nullopt;
+}
+
+std::optional<std::string> RocksStore::SalvageBody(std::string_view key) {
+  std::string body;
+  const auto read = [&](rocksdb::DB&, rocksdb::ColumnFamilyHandle*) {
+    RocksIndex index(*database_);
+    std::string stored;
+    absl::Status status = index.Get(Column::kRecords, key, &stored);
+    if (!status.ok()) return AsRocksStatus(status);
+    body.clear();
+    const Locator locator = TakeLocator(&stored).value_or(Locator());
+    status = BodyReader(segments_, index).Read(key, locator, &body, /*takes_older=*/true);
+    return absl::IsDataLoss(status) ? rocksdb::Status::NotFound() : AsRocksStatus(status);
+  };
+  return ReadForSure(kLogColumn, read) ? std::optional(std::move(body)) : std::nullopt;
+}
+
+uint64_t RocksStore::RecountValueLog() {
+  LogWork work;
+  ReadForSure(kLogColumn, [&](rocksdb::DB&, rocksdb::ColumnFamilyHandle*) {
+    return RecountSegments(*database_, value_log_, &work.appended);
+  });
+  return commit_thread_->Submit(std::move(work));
 }
 
 void RocksStore::ReleaseSnapshot(uint64_t snapshot) {
@@ -463,9 +605,14 @@ bool RocksStore::cannot_be_read() const {
   return last_ms != 0 && SteadyMs() < last_ms + kForgetReadErrorMs;
 }
 
+uint64_t RocksStore::FreeBytesNeeded() const {
+  return reclaimer_.FreeBytesNeeded() +
+         (database_->has_value_log() ? 2 * value_log_.segment_bytes() : 0);
+}
+
 uint64_t RocksStore::RoomBytes() const {
   const uint64_t free_bytes = FreeDiskBytes(database_->dir());
-  const uint64_t need = reclaimer_.FreeBytesNeeded();
+  const uint64_t need = FreeBytesNeeded();
   if (free_bytes >= need) KeepReserve(database_->dir(), need);
   return free_bytes - std::min(free_bytes, need);
 }

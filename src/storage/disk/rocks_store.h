@@ -1,7 +1,7 @@
 #ifndef KINDRED_DISK_ROCKS_STORE_H_
 #define KINDRED_DISK_ROCKS_STORE_H_
 
-// The disk of a real node: RocksDB for what is read, the commit thread for what is written. Keeps
+// The disk of a real node: RocksDB, the value log for bodies, and the commit thread. Keeps
 // the promises of store/store.h; disk/commit_thread.h says what durable means and what happens when
 // the disk fails. Sequences start at 1 in each life of the process.
 //
@@ -26,6 +26,7 @@
 #include <chrono>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -34,7 +35,9 @@
 #include "base/mutex.h"
 #include "disk/commit_thread.h"
 #include "disk/database.h"
+#include "disk/log_reclaim_thread.h"
 #include "disk/memory_odds.h"
+#include "disk/segment_folder.h"
 #include "rocks/rocks_options.h"
 #include "store/store.h"
 
@@ -61,7 +64,9 @@ class RocksStore : public Store {
   Found Load(Column column, std::string_view key, std::string* value) override;
   // Several records. Some may be left out, as kNotInMemory, where others are large or they cannot
   // be read now: Load has them in time. Blocks, while the device reads their blocks in parallel.
-  std::vector<Found> TryLoad(std::span<const std::string> keys, std::vector<std::string>* values);
+  // `omits_bodies` has a flag for each key, or is empty.
+  std::vector<Found> TryLoad(std::span<const std::string> keys, std::vector<std::string>* values,
+                             std::span<const uint8_t> omits_bodies = {});
   std::vector<std::string> LoadAll(Column column, std::span<const std::string_view> keys) override;
   std::vector<std::string> LoadHeaders(std::span<const std::string_view> keys) override;
   Page Scan(const ScanRequest& request) override;
@@ -97,7 +102,15 @@ class RocksStore : public Store {
   // What it says while it is not healthy; else empty.
   std::string error() const;
 
+  // For salvage, which opens it with accepts_log_gaps. The body that the value log has for the
+  // header, with its patches up to the first that is lost. Nothing: none that is whole.
+  std::optional<std::string> SalvageBody(std::string_view key);
+  bool lacks_segment() const { return lacks_segment_; }
+  // Counts the live bytes of the segments anew. Returns a sequence. REQUIRES: nobody else commits
+  uint64_t RecountValueLog();
+
   const Reclaimer& reclaimer() const { return reclaimer_; }
+  ValueLogFigures value_log_figures() const { return log_reclaimer_.figures(); }
   void set_fsync(AppendFsync fsync) { commit_thread_->set_fsync(fsync); }
   WriteThrottle& throttle() const { return commit_thread_->throttle(); }
   bool IsThrottled() const override { return throttle().bytes_per_s() != 0; }
@@ -119,7 +132,8 @@ class RocksStore : public Store {
   std::string Property(const std::string& name) const;
 
  private:
-  RocksStore(std::unique_ptr<Database> database, const RocksSettings& settings, SummaryLogs logs);
+  RocksStore(std::unique_ptr<Database> database, const RocksSettings& settings, SummaryLogs logs,
+             const SegmentFileSizes& segments);
 
   // Calls `read` as Database::Read does, until the disk has an answer. False: there is nothing.
   template <typename Function>
@@ -130,20 +144,30 @@ class RocksStore : public Store {
                             bool omits_body = false) const;
   rocksdb::Status ReadValidPage(rocksdb::DB& db, const ScanRequest& request,
                                 const rocksdb::Snapshot* snapshot, Page* page) const;
+  rocksdb::Status ReadBody(std::string_view key, const Locator& locator, std::string* value,
+                           const rocksdb::Snapshot* snapshot = nullptr) const;
+  void ReadBodiesTogether(std::span<const std::string> keys, std::vector<size_t>* wanted,
+                          std::span<std::string> values, std::span<Found> found) const;
   Found GetAtOnce(Column column, std::string_view key, std::string* value, bool omits_body);
   std::vector<std::string> LoadUncached(Column column, std::span<const std::string_view> keys,
                                         bool omits_bodies);
+  rocksdb::Status VerifyTable(uint32_t share, uint32_t shares, uint64_t after, VerifiedFile* next);
+  uint64_t FreeBytesNeeded() const;
   void NoteUnreadable(const rocksdb::Status& error);
   bool cannot_be_read() const;
 
   const RocksSettings settings_;
   const std::unique_ptr<Database> database_;
+  mutable SegmentFolder segments_;
+  mutable ValueLog value_log_;
+  const bool lacks_segment_;
   StoredKeys stored_keys_;
   Reclaimer reclaimer_;
   const Counts counts_at_open_;
   const std::vector<DigestChange> digests_at_open_;
   const KeptTotals kept_at_open_;
   std::unique_ptr<CommitThread> commit_thread_;
+  LogReclaimThread log_reclaimer_;
   std::atomic<bool> started_{false};
   MemoryOdds block_cache_odds_, page_cache_odds_;
   MemoryOdds header_odds_;  // headers may all be in memory while no body is

@@ -108,5 +108,6 @@ void SummaryLog<Format>::AppendSnapshot(rocksdb::ColumnFamilyHandle* meta,
 template class SummaryLog<CountsFormat>;
 template class SummaryLog<DigestsFormat>;
 template class SummaryLog<KeptFormat>;
+template class SummaryLog<SegmentsFormat>;
 
 }  // namespace kindred

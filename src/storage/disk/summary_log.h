@@ -24,6 +24,7 @@
 #include "store/counts.h"
 #include "store/kept_totals.h"
 #include "store/stored_digests.h"
+#include "vlog/segment_table.h"
 
 namespace kindred {
 
@@ -52,6 +53,15 @@ struct KeptFormat {
   static constexpr std::string_view kMeaning = "the sizes of the databases";
   static constexpr auto kEncode = EncodeKeptChanges;
   static constexpr auto kDecode = DecodeKeptChanges;
+};
+
+struct SegmentsFormat {
+  using Summary = SegmentTable;
+  using Change = SegmentChange;
+  static constexpr std::string_view kName = "segments";
+  static constexpr std::string_view kMeaning = "the sizes of the value log's segments";
+  static constexpr auto kEncode = EncodeSegmentChanges;
+  static constexpr auto kDecode = DecodeSegmentChanges;
 };
 
 template <typename Format>
@@ -86,6 +96,7 @@ struct SummaryLogs {
   CountLog counts;
   DigestLog digests;
   SummaryLog<KeptFormat> kept;
+  SummaryLog<SegmentsFormat> segments;
 };
 
 }  // namespace kindred

@@ -114,9 +114,8 @@ class PageCacheFile : public rocksdb::FSRandomAccessFile {
     *result = {scratch, 0};
     PageCacheOnly* const scope = page_cache_scope;
     if (scope == nullptr) return ReadAndWait(offset, bytes, result, scratch);
-    scope->is_refused_ = scope->is_refused_ || bytes > PageCacheOnly::kReadBytesMax ||
-                         !TryRead(static_cast<off_t>(offset), {scratch, bytes}, *scope);
-    if (scope->is_refused_) return IOStatus::IOError();
+    if (opening_reads_ > 0) opening_reads_ = 0;  // a lookup has found it open
+    if (!scope->Read(descriptor_, offset, {scratch, bytes})) return IOStatus::IOError();
     *result = {scratch, bytes};
     return IOStatus::OK();
   }
@@ -137,23 +136,6 @@ class PageCacheFile : public rocksdb::FSRandomAccessFile {
  private:
   void Advise(off_t offset, size_t bytes, int advice) const {
     posix_fadvise(descriptor_, offset, static_cast<off_t>(bytes), advice);
-  }
-
-  // Errors and the end of the file are left to a read that waits.
-  bool TryRead(off_t offset, iovec into, PageCacheOnly& scope) const {
-    if (opening_reads_ > 0) opening_reads_ = 0;  // a lookup has found it open
-    scope.bytes_ += into.iov_len;
-    const auto begun = PauseClock::now();
-    const ssize_t got = preadv2(descriptor_, &into, 1, offset, RWF_NOWAIT);
-    if (got == static_cast<ssize_t>(into.iov_len)) return true;
-    if (got < 0 && (errno == EOPNOTSUPP || errno == ENOSYS || errno == EINVAL || errno == EPERM))
-      has_nowait = false;
-    if (scope.on_miss_ == PageCacheOnly::OnMiss::kStartReading) {
-      Advise(offset, into.iov_len, POSIX_FADV_WILLNEED);
-    } else if (const auto took = PauseClock::now() - begun; took > kSlowRefusal) {
-      PauseFor(kPauseOfSlowRefusal * took);
-    }
-    return false;
   }
 
   IOStatus ReadAndWait(uint64_t offset, size_t bytes, rocksdb::Slice* result, char* scratch) const {
@@ -235,6 +217,28 @@ PageCacheOnly::PageCacheOnly(OnMiss on_miss) : on_miss_(on_miss) {
 }
 
 PageCacheOnly::~PageCacheOnly() { page_cache_scope = nullptr; }
+
+PageCacheOnly* PageCacheOnly::Current() { return page_cache_scope; }
+
+bool PageCacheOnly::Read(int descriptor, uint64_t offset, std::span<char> into) {
+  is_refused_ = is_refused_ || into.size() > kReadBytesMax;
+  if (is_refused_) return false;
+  bytes_ += into.size();
+  const auto begun = PauseClock::now();
+  const iovec vector{into.data(), into.size()};
+  const ssize_t got = preadv2(descriptor, &vector, 1, static_cast<off_t>(offset), RWF_NOWAIT);
+  if (got == static_cast<ssize_t>(into.size())) return true;
+  if (got < 0 && (errno == EOPNOTSUPP || errno == ENOSYS || errno == EINVAL || errno == EPERM))
+    has_nowait = false;
+  if (on_miss_ == OnMiss::kStartReading) {
+    posix_fadvise(descriptor, static_cast<off_t>(offset), static_cast<off_t>(into.size()),
+                  POSIX_FADV_WILLNEED);
+  } else if (const auto took = PauseClock::now() - begun; took > kSlowRefusal) {
+    PauseFor(kPauseOfSlowRefusal * took);
+  }
+  is_refused_ = true;
+  return false;
+}
 
 bool PageCacheOnly::IsSupported() { return has_nowait; }
 

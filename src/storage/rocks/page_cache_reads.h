@@ -14,7 +14,9 @@
 #include <rocksdb/file_system.h>
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
+#include <span>
 
 namespace kindred {
 
@@ -39,11 +41,15 @@ class PageCacheOnly {
   //   full.
   static bool IsAdvisable();
 
+  // Of this thread; null if it has none.
+  static PageCacheOnly* Current();
+  // False: it is refused. Errors and the end of the file are left to a read that waits.
+  bool Read(int descriptor, uint64_t offset, std::span<char> into);
+
   bool is_refused() const { return is_refused_; }
   size_t bytes() const { return bytes_; }  // that the kernel was asked for
 
  private:
-  friend class PageCacheFile;
   friend class PageCacheFileSystem;
 
   const OnMiss on_miss_;

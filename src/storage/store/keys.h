@@ -37,8 +37,9 @@ inline constexpr char kFormatOfStrings = 3;
 inline constexpr char kFormatOfCollections = 4;
 inline constexpr char kFormatOfRedis8 = 5;
 // 6 has the column `bodies`. Which of 3 to 5 its values need is then kept under the second name.
-// 7 stores the same. It keeps out release 0.4.0, which lacks what base/upgrade.h lists for it.
+// 7 has the value log for new bodies, and its column (vlog/place.h).
 inline constexpr char kFormatOfHeaders = 6;
+inline constexpr char kFormatOfValueLog = 7;
 inline constexpr std::string_view kValueFormatKey = "value-format";
 
 // In `meta`: the record key up to which old records have got their headers; empty: all have
@@ -47,6 +48,7 @@ inline constexpr std::string_view kSplitPositionKey = "split-position";
 
 // In `meta`: the data format that the cluster has finalized, in decimal. The store raises the
 // directory to that format before it writes the entry. Deleting the entry does not lower it again.
+// A node that stores a body without this entry is new, and gets the newest format.
 inline constexpr std::string_view kFinalizedFormatKey = "finalized-format";
 
 // In the place of a time in `expiry`: the record's siblings are to be merged (causal/record.h).

@@ -16,6 +16,8 @@
 //
 //   note     := u8(3) u8(1) u8(1: all entries before this one were synced; 0: that is not known)
 //
+// A second note may follow, of the bodies that were not synced before it (vlog/recovery.h).
+//
 // So an entry that is not whole was lost by the disk, and not only cut short by a crash, if one
 // behind it says 1. Logs of older versions have no notes; by default they synced each entry.
 //
@@ -33,6 +35,7 @@ inline constexpr size_t kLogEntryHeaderBytes = 12;
 
 enum class FragmentType : uint8_t { kZero = 0, kFull = 1, kFirst = 2, kMiddle = 3, kLast = 4 };
 
+inline constexpr uint8_t kLogNoteTag = 3;
 // What an entry notes, for rocksdb::WriteBatch::PutLogData before all else.
 inline constexpr std::string_view kAllSyncedBefore{"\1", 1};
 inline constexpr std::string_view kMaybeNotSyncedBefore{"\0", 1};

@@ -1,4 +1,4 @@
-// The column of format 6, on a real RocksDB.
+// Headers and bodies, on a real RocksDB.
 #include <gtest/gtest.h>
 
 #include <atomic>
@@ -35,7 +35,7 @@ TEST(Bodies, TheFirstOneRaisesTheFormatForGood) {
   CommitNow(*store, FormatBatch(kFormatOfCollections));
   store.reset();
   store = OpenAndStart(directory.path());
-  EXPECT_EQ(ValueOf(*store, "format", Column::kMeta), "\6");
+  EXPECT_EQ(ValueOf(*store, "format", Column::kMeta), "\7");
   EXPECT_EQ(ValueOf(*store, "value-format", Column::kMeta), "\4");
   EXPECT_EQ(ValueOf(*store, "k"), MakeHeader("value") + "value");
   EXPECT_EQ(store->Scan({.from = {}, .until = {}, .omits_bodies = true}).at(0).value,
@@ -55,6 +55,17 @@ TEST(Bodies, FinalizingRaisesTheFormatToItsOwnAndNothingLowersIt) {
     EXPECT_EQ(ValueOf(*store, "format", Column::kMeta), format);
     EXPECT_EQ(ValueOf(*store, "value-format", Column::kMeta), "\4");
   }
+}
+
+TEST(Bodies, StayInRocksDbUntilAnUpgradeIsFinalized) {
+  const TemporaryDirectory directory;
+  Batch finalized;
+  finalized.Put(Column::kMeta, kFinalizedFormatKey, "6");
+  CommitNow(*OpenAndStart(directory.path()), std::move(finalized));
+  const auto store = OpenAndStart(directory.path());
+  CommitNow(*store, SplitBatch("k", "value"));
+  EXPECT_EQ(ValueOf(*store, "format", Column::kMeta), "\6");
+  EXPECT_EQ(ValueOf(*store, "k", Column::kBodies), "value");
 }
 
 TEST(Bodies, AStartCreatesTheColumnIfACrashCameAfterTheFormat) {

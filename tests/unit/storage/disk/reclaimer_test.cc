@@ -50,7 +50,7 @@ class ReclaimerTest : public testing::TestWithParam<Column> {
     database_ = Database::Open(directory_.path(), settings_).value();
     database_->pace().Watch(nullptr);
     if (column_ == Column::kBodies) {
-      ASSERT_TRUE(database_->AddBodies().ok());
+      ASSERT_TRUE(database_->RaiseFormat(kFormatOfHeaders).ok());
     }
     reclaimer_ = std::make_unique<Reclaimer>(*database_, settings_, [this] {
       if (on_step_) on_step_();

@@ -1,0 +1,87 @@
+// Gives the space of dead bodies back: it runs the value log's reclaimer (vlog/log_reclaimer.h)
+// when and as fast as vlog/log_policy.h says, and deletes the spare files that are too many.
+//
+// Threads: its own. Start and Stop are the owner's; figures is for any.
+#ifndef KINDRED_DISK_LOG_RECLAIM_THREAD_H_
+#define KINDRED_DISK_LOG_RECLAIM_THREAD_H_
+
+#include <chrono>
+#include <condition_variable>
+#include <cstdint>
+#include <functional>
+#include <set>
+#include <thread>
+
+#include "base/mutex.h"
+#include "disk/commit_thread.h"
+#include "disk/database.h"
+#include "vlog/log_policy.h"
+#include "vlog/log_reclaimer.h"
+#include "vlog/value_log.h"
+
+namespace kindred {
+
+struct ValueLogFigures {
+  uint64_t file_bytes = 0;
+  uint64_t live_bytes = 0;
+  uint64_t dead_bytes = 0;
+  uint64_t debt_bytes = 0;   // the dead bytes beyond those that are allowed
+  uint64_t moved_bytes = 0;  // since the start
+};
+
+class LogReclaimThread {
+ public:
+  // The references outlive it.
+  struct Deps {
+    Database& database;
+    ValueLog& log;
+    CommitThread& commits;
+    uint64_t memtable_bytes;
+    std::function<LogPolicy::Space()> space;
+    std::function<void(const rocksdb::Status&)> on_damage;
+  };
+
+  explicit LogReclaimThread(Deps deps);
+  ~LogReclaimThread() { Stop(); }
+
+  void Start();
+  void Stop();
+  ValueLogFigures figures() const;
+
+ private:
+  using Clock = std::chrono::steady_clock;
+
+  void Run();
+  bool Sleep(Clock::duration time);  // false: it is to stop
+  void Measure();
+  // These return how long to rest.
+  Clock::duration Reclaim();
+  Clock::duration Step();
+  Clock::duration DeleteSurplus();
+  void Submit(LogWork work);
+  void AwaitSubmitted();
+
+  const Deps deps_;
+
+  mutable Mutex mutex_;
+  std::condition_variable_any stopped_;
+  bool stops_ GUARDED_BY(mutex_) = false;
+  ValueLogFigures figures_ GUARDED_BY(mutex_);
+
+  // Of its thread.
+  LogPolicy policy_;
+  LogReclaimer reclaimer_;
+  Clock::time_point measure_at_;
+  uint64_t submitted_ = 0;  // the sequence of the last work
+  uint64_t moved_bytes_ = 0;
+  ValueLog::Segment deleting_;
+  std::set<uint64_t> passed_over_;  // victims that have failed, until
+  Clock::time_point retry_at_;
+  size_t removed_ = 0;  // listings of segments, since their column was flushed
+
+  std::thread thread_;  // of the owner
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_DISK_LOG_RECLAIM_THREAD_H_

@@ -1,0 +1,172 @@
+#include "disk/segment_folder.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <atomic>
+#include <cerrno>
+#include <charconv>
+#include <cstdio>
+#include <filesystem>
+#include <mutex>
+#include <system_error>
+
+#include "rocks/page_cache_reads.h"
+
+namespace kindred {
+namespace {
+
+// Without a sync, the kernel is told to write each such piece, or the next sync would take long.
+constexpr uint64_t kWrittenBackBytes = 1u << 20;
+
+}  // namespace
+
+struct SegmentFolder::File {
+  explicit File(int opened) : descriptor(opened) {}
+  ~File() { close(descriptor); }
+
+  const int descriptor;
+  std::atomic<bool> is_dirty{false};
+  std::atomic<uint64_t> written_back{0}, end{0};
+};
+
+std::string SegmentFolder::PathOf(uint64_t segment) const {
+  return fmt::format("{}/{:06}.vlog", dir_, segment);
+}
+
+absl::StatusOr<SegmentFileSizes> SegmentFolder::List() const {
+  SegmentFileSizes sizes;
+  std::error_code error;
+  for (const auto& entry : std::filesystem::directory_iterator(dir_, error)) {
+    const std::string name = entry.path().filename();
+    uint64_t segment = 0;
+    std::from_chars(name.data(), name.data() + name.size(), segment);
+    if (segment == 0 || name != std::filesystem::path(PathOf(segment)).filename()) continue;
+    sizes[segment] = entry.file_size(error);
+    if (error) break;
+  }
+  if (error) return absl::UnavailableError(error.message());
+  return sizes;
+}
+
+absl::Status SegmentFolder::ErrorOf(std::string_view action, uint64_t segment) const {
+  const int error = errno;
+  const std::string text = fmt::format("cannot {} {}: {}", action, PathOf(segment),
+                                       std::generic_category().message(error));
+  if (error == ENOENT) return absl::DataLossError(text);
+  return error == ENOSPC ? absl::ResourceExhaustedError(text) : absl::UnavailableError(text);
+}
+
+std::shared_ptr<SegmentFolder::File> SegmentFolder::FindOpen(uint64_t segment) const {
+  ReaderLock lock(mutex_);
+  const auto found = open_.find(segment);
+  return found == open_.end() ? nullptr : found->second;
+}
+
+std::shared_ptr<SegmentFolder::File> SegmentFolder::Open(uint64_t segment, int flags) {
+  if (auto file = FindOpen(segment)) return file;
+  const std::string path = PathOf(segment);
+  int descriptor = open(path.c_str(), O_RDWR | O_CLOEXEC | flags, 0600);
+  if (descriptor < 0 && flags == 0) descriptor = open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  if (descriptor < 0) return nullptr;
+  // A new access time may wait for the journal. Only the file's owner can turn that off.
+  fcntl(descriptor, F_SETFL, O_NOATIME);
+  posix_fadvise(descriptor, 0, 0, POSIX_FADV_RANDOM);
+  std::shared_ptr<File> file = std::make_shared<File>(descriptor), closed;
+  {
+    std::lock_guard lock(mutex_);
+    const auto clean =
+        open_.size() < open_max_ ? open_.end() : std::ranges::find_if(open_, [](const auto& each) {
+          return each.second.use_count() == 1 && !each.second->is_dirty;
+        });
+    if (clean != open_.end()) closed = std::move(open_.extract(clean).mapped());
+    open_.try_emplace(segment, file);
+  }
+  // A reader may open a segment just while it goes, and must not keep its space.
+  if (access(path.c_str(), F_OK) != 0) Close(segment);
+  return file;
+}
+
+void SegmentFolder::Close(uint64_t segment) {
+  decltype(open_)::node_type closed;  // after the lock, as that may free the file's blocks
+  std::lock_guard lock(mutex_);
+  closed = open_.extract(segment);
+}
+
+absl::Status SegmentFolder::Create(uint64_t segment, uint64_t reused) {
+  if (reused != 0 && rename(PathOf(reused).c_str(), PathOf(segment).c_str()) != 0 &&
+      errno != ENOENT)
+    return ErrorOf("create", segment);
+  Close(reused);
+  if (Open(segment, O_CREAT) == nullptr) return ErrorOf("create", segment);
+  const int descriptor = open(dir_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (descriptor < 0) return ErrorOf("create", segment);
+  const File folder(descriptor);
+  return fsync(descriptor) == 0 ? absl::OkStatus() : ErrorOf("create", segment);
+}
+
+absl::Status SegmentFolder::Write(uint64_t segment, uint64_t offset, std::string_view bytes) {
+  const std::shared_ptr<File> file = Open(segment, O_CREAT);
+  if (file == nullptr) return ErrorOf("open", segment);
+  const uint64_t from = file->written_back, until = offset / kWrittenBackBytes * kWrittenBackBytes;
+  if (file->is_dirty.exchange(true) && until > from) {
+    sync_file_range(file->descriptor, static_cast<off_t>(from), static_cast<off_t>(until - from),
+                    SYNC_FILE_RANGE_WRITE);
+    file->written_back = until;
+  }
+  while (!bytes.empty()) {
+    const ssize_t written = TEMP_FAILURE_RETRY(
+        pwrite(file->descriptor, bytes.data(), bytes.size(), static_cast<off_t>(offset)));
+    if (written < 0) return ErrorOf("write", segment);
+    bytes.remove_prefix(static_cast<size_t>(written));
+    offset += static_cast<uint64_t>(written);
+  }
+  file->end = offset;
+  return {};
+}
+
+absl::Status SegmentFolder::Sync(uint64_t segment) {
+  const std::shared_ptr<File> file = Open(segment);
+  if (file == nullptr) return ErrorOf("open", segment);
+  file->is_dirty = false;
+  file->written_back = file->end.load();
+  return fdatasync(file->descriptor) == 0 ? absl::OkStatus() : ErrorOf("sync", segment);
+}
+
+absl::Status SegmentFolder::Read(const BodyPlace& place, char* into) {
+  if (PageCacheOnly* const scope = PageCacheOnly::Current()) {
+    const std::shared_ptr<File> file = FindOpen(place.segment);
+    const bool is_read = file != nullptr && scope->Read(file->descriptor, place.offset,
+                                                        {into, static_cast<size_t>(place.bytes)});
+    return is_read ? absl::OkStatus() : absl::Status(absl::StatusCode::kUnavailable, {});
+  }
+  const std::shared_ptr<File> file = Open(place.segment);
+  if (file == nullptr) return ErrorOf("open", place.segment);
+  for (uint64_t done = 0; done < place.bytes;) {
+    const ssize_t got = TEMP_FAILURE_RETRY(pread(file->descriptor, into + done, place.bytes - done,
+                                                 static_cast<off_t>(place.offset + done)));
+    if (got < 0) return ErrorOf("read", place.segment);
+    if (got == 0) return absl::DataLossError(PathOf(place.segment) + " has lost its end");
+    done += static_cast<uint64_t>(got);
+  }
+  return {};
+}
+
+void SegmentFolder::Prefetch(const BodyPlace& place) {
+  if (const std::shared_ptr<File> file = Open(place.segment)) {
+    posix_fadvise(file->descriptor, static_cast<off_t>(place.offset),
+                  static_cast<off_t>(place.bytes), POSIX_FADV_WILLNEED);
+  }
+}
+
+// A file that stays is found by the next start.
+void SegmentFolder::Truncate(uint64_t segment, uint64_t bytes) {
+  std::error_code ignored;
+  if (bytes != 0) return std::filesystem::resize_file(PathOf(segment), bytes, ignored);
+  std::filesystem::remove(PathOf(segment), ignored);
+  Close(segment);
+}
+
+}  // namespace kindred

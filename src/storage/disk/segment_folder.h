@@ -1,0 +1,56 @@
+// The segments of the value log, as files `NNNNNN.vlog` in the data directory. They are written and
+// read through the page cache. Within a PageCacheOnly scope (rocks/page_cache_reads.h), a Read that
+// would wait is refused.
+//
+// Threads: any.
+#ifndef KINDRED_DISK_SEGMENT_FOLDER_H_
+#define KINDRED_DISK_SEGMENT_FOLDER_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/status/statusor.h"
+#include "base/mutex.h"
+#include "vlog/log_disk.h"
+#include "vlog/value_log.h"
+
+namespace kindred {
+
+class SegmentFolder final : public SegmentFiles {
+ public:
+  // Beyond `open_max` it closes files again, but none that is to be synced.
+  SegmentFolder(std::string dir, size_t open_max) : dir_(std::move(dir)), open_max_(open_max) {}
+
+  absl::StatusOr<SegmentFileSizes> List() const;
+  std::string PathOf(uint64_t segment) const;
+
+  absl::Status Create(uint64_t segment, uint64_t reused) override;
+  absl::Status Write(uint64_t segment, uint64_t offset, std::string_view bytes) override;
+  absl::Status Sync(uint64_t segment) override;
+  absl::Status Read(const BodyPlace& place, char* into) override;
+  void Prefetch(const BodyPlace& place) override;
+  void Truncate(uint64_t segment, uint64_t bytes) override;
+
+ private:
+  struct File;
+
+  std::shared_ptr<File> FindOpen(uint64_t segment) const;
+  // Null: see errno.
+  std::shared_ptr<File> Open(uint64_t segment, int flags = 0);
+  void Close(uint64_t segment);
+  absl::Status ErrorOf(std::string_view action, uint64_t segment) const;
+
+  const std::string dir_;
+  const size_t open_max_;
+  mutable SharedMutex mutex_;
+  absl::flat_hash_map<uint64_t, std::shared_ptr<File>> open_ GUARDED_BY(mutex_);
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_DISK_SEGMENT_FOLDER_H_
