@@ -203,11 +203,11 @@ void TestNode::RunLoads(Loop& loop, uint64_t now_ms) {
     event(*loop.node, now_ms);
     Flush(loop, now_ms);
   }
-  std::vector<std::string> loads;
-  loads.swap(loop.loads);
-  for (const std::string& key : loads) {
-    std::string value;
-    const Found found = store_.Load(Column::kRecords, key, &value);
+  for (const auto& [key, omits_body] : std::exchange(loop.loads, {})) {
+    const std::string_view keys[] = {key};
+    const std::string value =
+        (omits_body ? store_.LoadHeaders(keys) : store_.LoadAll(Column::kRecords, keys)).front();
+    const Found found = value.empty() ? Found::kMissing : Found::kFound;
     loop.node->OnLoaded(key, found, value, now_ms);
   }
   std::vector<Outbox::Scan> scans;
@@ -265,7 +265,7 @@ void TestNode::Flush(Loop& loop, uint64_t now_ms) {
   }
   // What waits for a sync is looked at again with that.
   const bool wants_load = !out.loads.empty() || !out.scans.empty() || !out.tasks.empty();
-  for (Outbox::Load& load : out.loads) loop.loads.push_back(std::move(load.key));
+  for (Outbox::Load& load : out.loads) loop.loads.push_back(std::move(load));
   for (Outbox::Scan& scan : out.scans) loop.scans.push_back(std::move(scan));
   for (Outbox::Task& task : out.tasks) loop.tasks.push_back(std::move(task));
   if (wants_load) outside_.load();

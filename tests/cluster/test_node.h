@@ -112,7 +112,7 @@ class TestNode {
     std::unique_ptr<Node> node;
     Gates gated;
     std::map<uint64_t, Done> done;  // by request
-    std::vector<std::string> loads;
+    std::vector<Outbox::Load> loads;
     std::vector<Outbox::Scan> scans;
     std::vector<Outbox::Task> tasks;
     std::vector<std::function<void(Node&, uint64_t now_ms)>> inbox;  // taken with the loads

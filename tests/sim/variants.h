@@ -140,6 +140,9 @@ inline constexpr RuleName kRuleNames[] = {
     {"LocalPlainOnly", &Rules::local_plain_only},
     {"RenewHeaders", &Rules::renew_headers},
     {"DeleteBodies", &Rules::delete_bodies},
+    {"HideOutlines", &Rules::hide_outlines},
+    {"LogWhenDecided", &Rules::log_when_decided},
+    {"LoadToRewrite", &Rules::load_to_rewrite},
 };
 
 // False: there is no such rule.
@@ -222,7 +225,9 @@ inline bool LeaveOut(std::string_view name, WorldOptions* options) {
                         Sabotaged(rules.clean_first);
     options->moves = Sabotaged(rules.fill_moved) || Sabotaged(rules.clean_first);
     options->users = Sabotaged(rules.roster_by_majority) || Sabotaged(rules.roster_told_first);
-    if (Sabotaged(rules.renew_headers) || Sabotaged(rules.delete_bodies)) options->headers = true;
+    for (const Rule rule : {rules.renew_headers, rules.delete_bodies, rules.hide_outlines,
+                            rules.log_when_decided, rules.load_to_rewrite})
+      options->headers = options->headers || Sabotaged(rule);
     options->patterns = Sabotaged(rules.hold_displaced);
     options->lost_disks = Sabotaged(rules.fill_first);
     if (Sabotaged(rules.hints_for_all))

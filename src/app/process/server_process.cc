@@ -284,9 +284,9 @@ void ServerProcess::StartLoops() {
   workers_ = std::make_unique<WorkerPool>(
       std::clamp<size_t>(UsableCores(), kWorkersMin, kWorkersMax), kWorkerTasksMax);
   script_workers_ = std::make_unique<WorkerPool>(kScriptWorkers, kWorkerTasksMax);
-  const auto try_load = [this](std::span<const std::string> keys,
-                               std::vector<std::string>* values) {
-    return store_->TryLoad(keys, values);
+  const auto try_load = [this](std::span<const std::string> keys, std::vector<std::string>* values,
+                               std::span<const uint8_t> omits_bodies) {
+    return store_->TryLoad(keys, values, omits_bodies);
   };
   const Loop::Deps deps{*server_,         *shared_,   *store_,      try_load, *workers_,
                         *script_workers_, handshake_, *peer_trust_, tls_,     *peer_tls_};

@@ -42,7 +42,8 @@ void ShowOwnCopy(Stripe& stripe, std::string_view key, const std::string& decisi
   HeldRecords held;
   absl::InlinedVector<bool, 8> are_settled;
   for (const Guarded::Item& item : share.items) {
-    CachedRecord* const entry = stripe.Find(item.key);
+    CachedRecord* const entry = stripe.Find(
+        item.key, [&item](const Record* outline) { return ReplacesWhole(item, outline); });
     if (entry == nullptr || entry->pins > 0 || entry->record.context != item.base ||
         item.flushed != stripe.flushed(DbOf(item.key)))
       return;

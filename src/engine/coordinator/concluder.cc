@@ -222,9 +222,11 @@ void Concluder::DropOrConfirm(const UndecidedGroup& group, const Turn& turn) {
   {
     Stripe& stripe = deps_.stripes.OfVnode(turn.view->VnodeOfRecordKey(keys.front()));
     std::lock_guard lock(stripe.mutex());
-    const auto held = deps_.loader.FindAllOrDefer(stripe, keys, [&] {
+    const auto later = [&] {
       return [this, group](const Turn& then) { DropOrConfirm(group, then); };
-    });
+    };
+    const auto held = deps_.loader.FindAllOrDefer(stripe, keys, later,
+                                                  [](size_t, const Record*) { return true; });
     if (!held.has_value()) return;
     if (stripe.IsOver(*group)) return stripe.DropGroup(*group);
     for (size_t i = 0; i < keys.size(); ++i) {

@@ -96,10 +96,15 @@ std::optional<HeldRecords> LockedRun::TakeAll(const StripeLocks::Indexes& stripe
       if (self->awaits_ == Awaits::kDisk) self->Run(then);
     };
   };
+  ReplacedKeys replaced(*job_.commands);
   for (size_t i = 0; i < keys.size(); ++i) {
     if (loads && deps_.loader.IsLoading(keys[i])) continue;
     Stripe& stripe = deps_.stripes[stripes[i]];
-    CachedRecord* entry = deps_.loader.FindOrDefer(stripe, keys[i], later);
+    // Where the disk is full, a write is weighed against the value.
+    const auto takes_outline = [&](size_t, const Record*) {
+      return replaced.Has(i) && !deps_.disk.full();
+    };
+    CachedRecord* entry = deps_.loader.FindOrDefer(stripe, keys[i], later, takes_outline);
     if (entry == nullptr) continue;
     in_flight = in_flight || entry->pins > 0 || !stripe.UndecidedOf(*entry).empty();
     held.Add(entry);

@@ -295,8 +295,9 @@ void TransactionRun::Read(const Turn& turn) {
     if (!slots.empty() && slots.contains(SplitRecordKey(name)->slot)) {
       attempt_.to_lock.push_back(key);
     } else if (is_unread(key)) {
-      auto own =
-          reads_.size() <= kOwnKeysMax ? deps_.own_copy.DecidedRecord(name, turn) : std::nullopt;
+      auto own = reads_.size() <= kOwnKeysMax
+                     ? deps_.own_copy.DecidedRecord(name, turn, reads_.detail(key))
+                     : std::nullopt;
       own.has_value() ? reads_.Set(key, *std::move(own)) : elsewhere.push_back(key);
     }
   }
@@ -343,7 +344,8 @@ void TransactionRun::OnLocked(Votes&& votes, const Turn& turn) {
   const bool has_waited = attempt_.discoveries == 0 && reads_.size() <= kOwnKeysMax;
   for (size_t key = 0; has_waited && key < reads_.size(); ++key) {
     if (reads_.is_blind(key)) continue;
-    std::optional<Record> own = deps_.own_copy.DecidedRecord(reads_.keys()[key], turn);
+    std::optional<Record> own =
+        deps_.own_copy.DecidedRecord(reads_.keys()[key], turn, reads_.detail(key));
     if (own.has_value() && !KnowsNoMoreThan(*own, reads_.records()[key].context) &&
         KnowsNoMoreThan(reads_.records()[key], own->context))
       reads_.Set(key, *std::move(own));

@@ -22,8 +22,9 @@ std::vector<Version> BorrowedStrings::OwnVersionsOf(const std::string& record_ke
   if (!view.IsReplica(vnode)) return {};
   Stripe& stripe = stripes_.OfVnode(vnode);
   std::lock_guard lock(stripe.mutex());
-  if (!stripe.cache().Has(record_key)) return {};
-  CachedRecord& entry = *stripe.Borrow(record_key);
+  const CachedRecord* const cached = stripe.Borrow(record_key);
+  if (cached == nullptr) return {};
+  const CachedRecord& entry = *cached;
   if (StringBytesOf(entry.record) <= settings_.fetched_string_bytes_max) return {};
   std::vector<Version> versions(entry.record.versions.begin(), entry.record.versions.end());
   for (const UndecidedGroup& group : stripe.UndecidedOf(entry)) {

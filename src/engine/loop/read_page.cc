@@ -30,8 +30,7 @@ Page ReadPage(Store& store, const Outbox::Scan& scan) {
     const auto fields = SplitExpiryKey(entry.key);
     keys.push_back(fields.has_value() ? fields->record_key : std::string_view());
   }
-  std::vector<std::string> records =
-      scan.wants_bodies ? store.LoadAll(Column::kRecords, keys) : store.LoadHeaders(keys);
+  std::vector<std::string> records = store.LoadHeaders(keys);
   for (size_t i = 0; i < page.size(); ++i) page[i].value = std::move(records[i]);
   return page;
 }

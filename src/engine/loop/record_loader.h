@@ -16,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "cache/awaited_keys.h"
 #include "loop/held_records.h"
 #include "replica/replica.h"
@@ -31,6 +32,10 @@ class RecordLoader {
  public:
   using Deferred = std::function<void(const Turn&)>;
 
+  // Stripe::TakesOutline, for the i-th of some keys.
+  using TakesOutline = absl::FunctionRef<bool(size_t i, const Record* outline)>;
+  static bool TakesNone(size_t, const Record*) { return false; }
+
   // All of them outlive it. `out` is the loop's.
   RecordLoader(Stripes& stripes, DotClock& clock, LeaseKeeper& lease_keeper, Outbox& out);
 
@@ -38,11 +43,12 @@ class RecordLoader {
   // what `later()` gives, a Deferred, runs when it is there, in turn. Only then is it asked for, so
   // that nothing is copied for a record that is here. REQUIRES: the stripe's lock.
   template <typename Later>
-  CachedRecord* FindOrDefer(Stripe& stripe, const std::string& key, const Later& later) {
-    CachedRecord* entry = FindUnlessLoading(stripe, key);
+  CachedRecord* FindOrDefer(Stripe& stripe, const std::string& key, const Later& later,
+                            TakesOutline takes_outline = TakesNone) {
+    CachedRecord* entry = FindUnlessLoading(stripe, key, 0, takes_outline);
     if (entry != nullptr) return entry;
-    std::string to_load = key;  // what comes later may take the key with it
-    DeferUntilLoaded(stripe, std::move(to_load), later());
+    Outbox::Load load{key, takes_outline(0, nullptr)};  // what comes later may take the key with it
+    DeferUntilLoaded(stripe, std::move(load), later());
     return nullptr;
   }
   // The same for a caller that only reads it, and at once (Stripe::Borrow).
@@ -55,23 +61,24 @@ class RecordLoader {
   // All that are missing are loaded together.
   template <typename Later>
   std::optional<HeldRecords> FindAllOrDefer(Stripe& stripe, std::span<const std::string> keys,
-                                            const Later& later) {
+                                            const Later& later,
+                                            TakesOutline takes_outline = TakesNone) {
     HeldRecords held;
-    const std::string* missing = nullptr;  // the last one, which is likely to arrive last
-    for (const std::string& key : keys) {
-      if (CachedRecord* entry = FindUnlessLoading(stripe, key)) {
+    // The last one, which is likely to arrive last. What comes later may take the keys with it.
+    std::optional<Outbox::Load> missing;
+    for (size_t i = 0; i < keys.size(); ++i) {
+      if (CachedRecord* entry = FindUnlessLoading(stripe, keys[i], i, takes_outline)) {
         held.Add(entry);
         continue;
       }
-      if (missing != nullptr) Load(stripe, *missing);
-      missing = &key;
+      if (missing.has_value()) Load(stripe, missing->key, missing->omits_body);
+      missing = {keys[i], takes_outline(i, nullptr)};
     }
-    if (missing == nullptr) return held;
-    std::string to_load = *missing;  // what comes later may take the keys with it
+    if (!missing.has_value()) return held;
     const auto awaited = keys.size() == 1 ? nullptr : std::make_shared<AwaitedKeys::Hold>();
     for (size_t i = 0; awaited != nullptr && i < keys.size(); ++i)
       awaited->Add(stripe.awaited(), keys[i]);
-    DeferUntilLoaded(stripe, std::move(to_load),
+    DeferUntilLoaded(stripe, *std::move(missing),
                      [awaited, again = Deferred(later())](const Turn& turn) { again(turn); });
     return {};
   }
@@ -82,9 +89,10 @@ class RecordLoader {
   // groups would keep each other waiting.
   template <typename Later>
   std::optional<HeldRecords> FindGroupInOrder(Stripe& stripe, std::span<const std::string> keys,
-                                              const Later& later) {
+                                              const Later& later,
+                                              TakesOutline takes_outline = TakesNone) {
     if (keys.size() == 1 || std::ranges::none_of(keys, IsPageKey))
-      return FindAllOrDefer(stripe, keys, later);
+      return FindAllOrDefer(stripe, keys, later, takes_outline);
     bool lacks_any = false;
     for (const std::string& key : keys.subspan(1)) {
       if (stripe.Find(key) != nullptr) continue;
@@ -98,8 +106,8 @@ class RecordLoader {
   }
 
   // Begins to load a record that nobody waits for yet. REQUIRES: the stripe's lock.
-  void Load(Stripe& stripe, const std::string& key) {
-    if (!IsLoading(key)) DeferUntilLoaded(stripe, key, [](const Turn&) {});
+  void Load(Stripe& stripe, const std::string& key, bool omits_body = false) {
+    if (!IsLoading(key)) DeferUntilLoaded(stripe, {key, omits_body}, [](const Turn&) {});
   }
 
   bool IsLoading(std::string_view key) const;
@@ -112,11 +120,13 @@ class RecordLoader {
  private:
   struct Loading {
     uint64_t ticket = 0;  // replica/loads.h
+    bool omits_body = false;
     std::vector<Deferred> waiting;
   };
 
-  CachedRecord* FindUnlessLoading(Stripe& stripe, const std::string& key);
-  void DeferUntilLoaded(Stripe& stripe, std::string key, Deferred again);
+  CachedRecord* FindUnlessLoading(Stripe& stripe, const std::string& key, size_t i,
+                                  TakesOutline takes_outline) const;
+  void DeferUntilLoaded(Stripe& stripe, Outbox::Load load, Deferred again);
 
   Stripes& stripes_;
   DotClock& clock_;

@@ -212,8 +212,7 @@ void Sweeper::NextPage(const Turn& turn) {
                  .from = from_,
                  .until = ExpiryKey(until_ms_ + 1, {}),
                  .entries_max = kEntriesMax,
-                 .omits_records = are_cached_,
-                 .wants_bodies = WantsExpiredEvents(deps_) && !turn.view->has_single_copies()},
+                 .omits_records = are_cached_},
                 turn);
   } else {
     from_start_ms_ = 0;
@@ -307,11 +306,14 @@ Sweeper::Burial Sweeper::BuryHere(const Entry& expired, const Source& source, co
   CachedRecord* entry =
       source.as_of.has_value() ? stripe.FindAsOf(*source.as_of, key, expired.value) : nullptr;
   if (entry == nullptr) {
-    entry = deps_.loader.FindOrDefer(stripe, key, [&] {
+    const auto again = [&] {
       return [this, expired, is_told = source.is_told](const Turn& later) {
         Sweep(expired, {.is_told = is_told}, later);
       };
-    });
+    };
+    // An outline has one version, which is either buried or left alone.
+    entry =
+        deps_.loader.FindOrDefer(stripe, key, again, [](size_t, const Record*) { return true; });
   }
   if (entry == nullptr) return Burial::kDone;
   const uint64_t ms = fields->expires_ms;

@@ -163,7 +163,7 @@ bool Victims::SampleStripe(const Stripe& stripe, const Turn& turn) {
     if (!MayGo(NewestLive(record, 0), settings_.only_volatile)) continue;
     ++cached;
     if (NewestLive(record, turn.expiry_ms()) != nullptr)
-      seen_.push_back({std::string(entry->key()), KeptBytesOf(entry->key(), record)});
+      seen_.push_back({std::string(entry->key()), KeptBytesOf(*entry)});
   }
   if (cached < enough) seen_.resize(before);
   return cached >= enough;

@@ -124,13 +124,17 @@ void FrameReceiver::Answer(AckFrame ack, uint64_t after, bool is_framed, const T
 
 std::optional<HeldRecords> FrameReceiver::FindOrDefer(Stripe& stripe, Guarded& write) {
   std::vector<std::string> copies;
-  return deps_.loader.FindGroupInOrder(stripe, KeysOfWrite(write, &copies), [&] {
+  const auto later = [&] {
     if (Sabotaged(deps_.rules.ack_no_pending)) Acknowledge(write.id, AckFrame::kTakenBefore, 0);
     if (Sabotaged(deps_.rules.nack_no_pending)) ack_.refused.emplace_back().id = write.id;
     return [this, from = from_, link = link_, pending = std::move(write)](const Turn& then) {
       resubmit_(from, link, pending, then);
     };
-  });
+  };
+  const auto takes_outline = [&](size_t i, const Record* outline) {
+    return ReplacesWhole(write.items[i], outline) || Sabotaged(deps_.rules.load_to_keep);
+  };
+  return deps_.loader.FindGroupInOrder(stripe, KeysOfWrite(write, &copies), later, takes_outline);
 }
 
 void FrameReceiver::GuardOne(Stripe& stripe, const Entry& entry, const Turn& turn) {

@@ -86,11 +86,18 @@ void Node::OnAskMessage(Peer from, LinkId link, const Ask& ask, const Turn& turn
   }
   Stripe& stripe = shared_.stripes().OfVnode(*vnode);
   std::lock_guard lock(stripe.mutex());
-  const auto held = loader_.FindAllOrDefer(stripe, keys, [&] {
-    return [this, from, link, ask](const Turn& t) { OnAskMessage(from, link, ask, t); };
-  });
-  if (!held.has_value()) return;
   const Rules& rules = shared_.settings().rules;
+  const auto later = [&] {
+    return [this, from, link, ask](const Turn& t) { OnAskMessage(from, link, ask, t); };
+  };
+  // A record that the asker has, too, is not sent.
+  const auto takes_outline = [&](size_t i, const Record* outline) {
+    const std::optional<uint64_t>& digest = ask.items[i].digest;
+    return (digest.has_value() && (outline == nullptr || outline->Digest() == *digest)) ||
+           Sabotaged(rules.load_to_tell);
+  };
+  const auto held = loader_.FindAllOrDefer(stripe, keys, later, takes_outline);
+  if (!held.has_value()) return;
   Answered answered = OnAsk(stripe, held->entries(), ask, {.outlines = rules.outline_groups});
   Tell& tell = answered.message.Get<Tell>();
   tell.clock = shared_.clock().Peek(turn.now_ms);
@@ -178,9 +185,13 @@ void Node::ShowDecided(Stripe& stripe, const GroupDecided& decided) {
   stripe.DropConcluded(decided.concluded);
   const UndecidedGroup group = stripe.undecided().Find(decided.key, decided.dot);
   if (group == nullptr) return;
+  const auto takes_outline = [&](size_t i, const Record* outline) {
+    return ReplacesWhole(group->items[i], outline) ||
+           Sabotaged(shared_.settings().rules.load_to_keep);
+  };
   const auto held = group->items.size() == 1
-                        ? loader_.FindAllOrDefer(stripe, {&decided.key, 1}, later)
-                        : loader_.FindGroupInOrder(stripe, KeysOf(*group), later);
+                        ? loader_.FindAllOrDefer(stripe, {&decided.key, 1}, later, takes_outline)
+                        : loader_.FindGroupInOrder(stripe, KeysOf(*group), later, takes_outline);
   if (!held.has_value()) return;
   absl::InlinedVector<bool, 8> were_settled;
   for (const CachedRecord* entry : held->entries()) were_settled.push_back(entry->settled);
@@ -201,11 +212,17 @@ void Node::OnReplicateMessage(Peer from, LinkId link, const Replicate& replicate
   if (!shared_.clock().HearRecord(replicate.record, turn.now_ms)) return;
   Stripe& stripe = shared_.stripes().OfVnode(turn.view->VnodeOfRecordKey(replicate.key));
   std::lock_guard lock(stripe.mutex());
-  CachedRecord* entry = loader_.FindOrDefer(stripe, replicate.key, [&] {
+  const auto later = [&] {
     return [this, from, link, replicate](const Turn& t) {
       Dispatch(from, link, Replicate(replicate), t);
     };
-  });
+  };
+  // Where the disk is full, the copy is weighed against the value.
+  const auto takes_outline = [&](size_t, const Record* outline) {
+    return (ReplacesWhole(replicate, outline) && !shared_.disk().full()) ||
+           Sabotaged(shared_.settings().rules.load_to_keep);
+  };
+  CachedRecord* entry = loader_.FindOrDefer(stripe, replicate.key, later, takes_outline);
   if (entry == nullptr || shared_.cluster().IsDisplaced(replicate.key)) return;
   if (shared_.disk().full() && TakesRoom(replicate, entry->record)) return;
   const uint64_t before = entry->sequence;

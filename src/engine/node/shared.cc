@@ -63,7 +63,7 @@ Batch LastBatch(Shared& shared) {
   for (uint32_t index = 0; index < shared.stripes().size(); ++index) {
     Stripe& stripe = shared.stripes()[index];
     std::lock_guard lock(stripe.mutex());
-    has_unknown = has_unknown || shared.primaries()[index].has_unknown();
+    has_unknown = has_unknown || shared.primaries()[index].HasUnknown();
   }
   return has_unknown ? Batch() : CleanShutdownBatch(shared.clock().last());
 }

@@ -91,8 +91,8 @@ bool FastPath::MayWriteAtOnce(const Request& request, const Origin& origin, cons
     return false;
 
   // Only a batch tells a replica with a full disk that the write fits.
-  if (HasDiskTrouble(*turn.view, turn.view->ReplicasOf(vnode)) && !TakesRoom(*request.row) &&
-      (request.row->key_use & kKeyRemove) == 0)
+  if (HasDiskTrouble(*turn.view, turn.view->ReplicasOf(vnode)) &&
+      (entry.is_outline || !TakesRoom(*request.row)) && (request.row->key_use & kKeyRemove) == 0)
     return false;
 
   // This node retries its own command only when that has ended.
@@ -242,6 +242,8 @@ void FastPath::Evaluate(PendingWrite& write, const Turn& turn) {
       break;
     case GuardedWrite::Outcome::kDecided:
       deps_.stage_times.AddReplicated(write.sent_us, turn.steady_us);
+      if (write.AwaitsAckOrSync(RoundOf(stripe_index_, kFirstShareRound + write.slot), turn))
+        return;
       deps_.replier.AnswerIfReady(write.command, write.tally(), write.sequence(), turn);
       if (!write.command.answered && !write.tally().AllAnswered())
         return deps_.tracker.ScheduleTick(write, turn.now_ms);

@@ -52,6 +52,9 @@ struct OperationBatch {
 
   std::vector<std::string> awaited_decisions;  // kAwaitsConclusion
   std::vector<Operation*> missed_by;           // kAwaitsRecords: by record
+  // The keys of `base` that were outlines when it began. Copies of them stay so if a body is
+  // loaded.
+  std::vector<size_t> outlines;
   bool may_mark = false;          // keys that stay as they are (proposer/named_changes.h)
   bool takes_room = false;        // see BatchRun
   PendingWrite* write = nullptr;  // kWrite

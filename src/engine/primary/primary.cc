@@ -158,6 +158,15 @@ void Primary::Begin(OperationBatch& batch, const Turn& turn) {
   for (const OperationPtr& operation : batch.operations)
     tracker_.ScheduleTick(batch, operation->deadline_ms);
   if (MayHoldUpLocal(batch, turn)) tracker_.ScheduleTick(batch, turn.now_ms);
+  for (size_t i = 0; i < batch.base.size(); ++i) {
+    if (batch.base.entries()[i]->is_outline) batch.outlines.push_back(i);
+  }
+  // A script may read the keys of the other operations.
+  const auto has_scripts = [](const OperationPtr& each) {
+    return each->job.commands->HasScripts();
+  };
+  if (!batch.outlines.empty() && std::ranges::any_of(batch.operations, has_scripts))
+    return AwaitBodies(batch, turn);
   if (!pauses_.AwaitsReaders(batch, turn)) Start(batch, turn);
 }
 
@@ -340,6 +349,15 @@ bool Primary::IsAtRest() {
     if (!waits && !is_prepared) is_at_rest = false;
   });
   return is_at_rest;
+}
+
+bool Primary::HasUnknown() {
+  SLOW_CHECK(stripe_.mutex().IsHeld());
+  bool has_unlogged = false;
+  writes_.ForEach(
+      [&](const PendingWrite& write) { has_unlogged = has_unlogged || write.is_unlogged(); });
+  return !unknown_.empty() ||
+         (has_unlogged && !Sabotaged(deps_.settings.rules.unlogged_is_unknown));
 }
 
 std::vector<std::string> Primary::KeysInFlight() {

@@ -11,7 +11,8 @@
 //      copy is then *fresh* until the grant is interrupted (proposer/base_records.h).
 //   3. Guard. A replica accepts a write only if its grant allows the dot, and the base covers all
 //      that it has (MayTake in replica/replica.h).
-//   4. Own copy last. It is logged at once, but is visible and counts only when it completes a
+//   4. Own copy last. It is logged at once, unless it replaces an outline, but is visible and
+//   counts only when it completes a
 //      majority (proposer/guarded_write.h). It is undone before the vnode is granted to another
 //      node (Withdraw). A client is told that nothing was done only when the undo is synced.
 //   5. Links. All messages about a stripe's writes use the same connections, which deliver in order
@@ -154,7 +155,7 @@ class Primary final : private HeldGrants::Owner {
   std::vector<std::string> KeysInFlight();
   // Replicas may have writes of this incarnation that this node lacks. It then needs a new
   // incarnation after a restart, or its next dot would cover them.
-  bool has_unknown() const { return !unknown_.empty(); }
+  bool HasUnknown();
 
  private:
   using State = BatchState;
@@ -182,6 +183,8 @@ class Primary final : private HeldGrants::Owner {
   // True: some were, and the batch has ended.
   bool RefuseDisplaced(OperationBatch& batch, const Turn& turn);
   bool MayHaveRival(const OperationBatch& batch, const Turn& turn) const;
+  // Its operations begin anew when their records are whole.
+  void AwaitBodies(OperationBatch& batch, const Turn& turn);
   void RewriteFirst(OperationBatch& batch, const Turn& turn);
   void EndUnchanged(OperationBatch& batch, bool validated, bool has_retry, const Turn& turn);
   void Requeue(OperationBatch& batch);  // ends it

@@ -96,6 +96,7 @@ void Primary::Compute(OperationBatch& batch, bool validated, const Turn& turn) {
     return tracker_.End(batch);
   }
   if (NeedsWorker(batch, turn)) {
+    if (!batch.outlines.empty()) return AwaitBodies(batch, turn);
     // The next base may leave out the replica that differs, and the result would never fit.
     if (batch.base.AnyDiffers()) return RewriteFirst(batch, turn);
     tracker_.EndRound(batch);
@@ -143,6 +144,15 @@ bool Primary::MayHaveRival(const OperationBatch& batch, const Turn& turn) const 
     if (!is_own || unknown_.contains(batch.base.entries()[i]->key())) return true;
   }
   return false;
+}
+
+void Primary::AwaitBodies(OperationBatch& batch, const Turn& turn) {
+  tracker_.EndRound(batch);
+  batch.state = State::kAwaitsRecords;
+  batch.missed_by.clear();
+  std::vector<std::string> keys;
+  for (const size_t i : batch.outlines) keys.emplace_back(batch.base.entries()[i]->key());
+  turn.out->missed.push_back({batch.vnode, batch.number, std::move(keys)});
 }
 
 // Confirms the keys, which supersedes every uncommitted write. Then the operations run again.
@@ -207,7 +217,7 @@ void Primary::OnFound(uint64_t number, const CachedRecords& entries, const Turn&
   if (found == nullptr) return;
   OperationBatch& batch = *found;
   CHECK(batch.state == State::kAwaitsRecords);
-  batch.missed_by.resize(entries.size(), batch.operations.front().get());  // those of a worker
+  batch.missed_by.resize(entries.size(), batch.operations.front().get());  // of a worker, or bodies
   absl::flat_hash_set<const CachedRecord*> has;  // of the operation at hand
   for (size_t i = 0; i < entries.size(); ++i) {
     CachedRecords& its = batch.missed_by[i]->entries;

@@ -33,6 +33,8 @@ void Primary::WriteLocal(OperationBatch& batch, const Turn& turn) {
   if (turn.view->paused() || batch.replicas.epoch() != turn.view->dealt_epoch())
     return AwaitReplicas(batch, turn);
   if (AwaitsFlush(batch, turn) || RefuseDisplaced(batch, turn)) return;
+  // If the command changes nothing, the base is written to the replicas that differ.
+  if (!batch.outlines.empty() && batch.base.AnyDiffers()) return AwaitBodies(batch, turn);
   Operation& operation = *batch.operations.front();
   const Record& base = batch.base[0];
   const Context& seen = operation.job.consistency.context.has_value()

@@ -31,6 +31,11 @@ void Primary::Write(OperationBatch& batch, std::vector<Change> changes, const Tu
     return AwaitReplicas(batch, turn);
   }
   if (AwaitsFlush(batch, turn)) return;
+  // A key that stays as it is may be confirmed, or sent to a replica that lacks it.
+  const auto stays = [&](size_t key) { return changes.empty() || !IsWholeChange(changes[key]); };
+  if (std::ranges::any_of(batch.outlines, stays) &&
+      !Sabotaged(deps_.settings.rules.load_to_rewrite))
+    return AwaitBodies(batch, turn);
   const bool alone = batch.replicas.size() == 1;
   const uint64_t until =
       alone || Sabotaged(deps_.settings.rules.grants) ? UINT64_MAX : grants_.UntilOf(batch.vnode);
@@ -109,6 +114,7 @@ void Primary::Evaluate(OperationBatch& batch, const Turn& turn) {
     return batch.operations.front()->is_guarded ? Requeue(batch)
                                                 : WriteUnguarded(batch, true, turn);
   if (!batch.operations.front()->concludes.empty()) OnConcluded(batch);
+  if (batch.write->AwaitsAckOrSync(batch.round, turn)) return;
   AnswerWritten(batch, turn);
   // An operation's W may be more than a majority.
   if (!batch.answered() && !batch.write->tally().AllAnswered())
@@ -181,8 +187,9 @@ void Primary::OnAck(Peer from, const SentFrame& frame, size_t index, bool heard,
 // this node, unless another write has followed.
 void Primary::JoinStep(std::string_view key, uint64_t time, Peer from, const Standing& standing,
                        const Turn& turn) {
-  CachedRecord* entry = stripe_.Find(key);
-  if (entry == nullptr || deps_.changes.HasUndecided(key)) return;
+  if (deps_.changes.HasUndecided(key)) return;
+  CachedRecord* entry = stripe_.Find(key, [](const Record*) { return true; });
+  if (entry == nullptr) return;
   const Version* newest = Newest(entry->record);
   const auto parts = SplitRecordKey(key);
   if (newest == nullptr || newest->dot != Dot{deps_.clock.actor(), time} || !parts.has_value())

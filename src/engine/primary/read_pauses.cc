@@ -60,7 +60,7 @@ ReadPauses::Paused ReadPauses::StateOf(const ReadPause& pause) {
   const Rules& rules = deps_.rules;
   bool waits = false, meets_transaction = false;
   for (const Share::Key& key : pause.share->keys) {
-    CachedRecord* const entry = deps_.stripe.Borrow(key.key);
+    CachedRecord* const entry = deps_.stripe.BorrowOutline(key.key);
     if (entry == nullptr || entry->pins == 0) continue;
     for (const UndecidedGroup& group : deps_.stripe.UndecidedOf(*entry))
       meets_transaction = meets_transaction || !group->decision.empty();

@@ -86,6 +86,8 @@ void GuardedWrite::LogOwn(Guarded& message, std::span<const Change> patches) {
       message_ = std::make_shared<const Guarded>(message);
     CachedRecord& entry = *entries_.front();
     next_ = TakeApplied(entry.record, message.items.front());
+    logs_late_ = last && entry.is_outline && !Sabotaged(deps_.node.settings.rules.log_when_decided);
+    if (logs_late_) return;
     return last ? deps_.stripe.Log(entry, &next_) : deps_.stripe.Write(entry, next_);
   }
   message_ = std::make_shared<const Guarded>(std::move(message));
@@ -164,6 +166,15 @@ GuardedWrite::Outcome GuardedWrite::Evaluate(const Turn& turn) {
   }
   if (!tally_.AllAnswered() || waits_for_sync) return Outcome::kOpen;
   return tally_.NobodyTook() || IsOverByFlush(turn) ? Outcome::kRejected : Outcome::kUnknown;
+}
+
+bool GuardedWrite::AwaitsAckOrSync(uint64_t round, const Turn& turn) {
+  CHECK(decided_);
+  if (!logs_late_ || tally_.AllAnswered() || tally_.OthersSuffice(replicas().Majority()) ||
+      sequence_ <= deps_.stripe.store().durable())
+    return false;
+  if (!std::exchange(awaits_sync_, true)) turn.out->syncs.push_back({round, sequence_});
+  return true;
 }
 
 // Whether a write that only a minority has accepted can be treated as rejected: a flush has removed

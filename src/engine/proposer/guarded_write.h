@@ -1,6 +1,7 @@
 // Phase 2 of a guarded write, of one key or of a group. This node sends it to the other replicas
 // and logs it in parallel. Its own copy is visible, and counts, only when it completes a majority
-// (invariant 4).
+// (invariant 4). A write that replaces an outline could not be taken back, as the value before it
+// is not loaded. So that is logged only when it is decided.
 //
 // A group (Guarded::IsKeptAside) is invisible at every replica until the primary announces its
 // commit. The primary's copy counts for it only when that is synced. Otherwise a later write of
@@ -65,6 +66,9 @@ class GuardedWrite {
   // The replica lacks the base of a delta or a marker. True: it is sent the whole value.
   bool SendWhole(Peer to, const Turn& turn);
   Outcome Evaluate(const Turn& turn);
+  // Whether the reply to a decided write is to wait for another ack or for OnSynced(round),
+  // whichever comes first. The ack is likely to, if the own copy has only just been logged.
+  bool AwaitsAckOrSync(uint64_t round, const Turn& turn);
 
   // Commits or aborts a prepared share, here and at the replicas. REQUIRES: prepared()
   void Conclude(bool done, const Turn& turn);
@@ -83,6 +87,7 @@ class GuardedWrite {
   uint64_t Abandon(bool taken);
 
   bool decided() const { return decided_; }
+  bool is_unlogged() const { return logs_late_ && !decided_; }
   uint32_t vnode() const { return vnode_; }
   const CachedRecords& entries() const { return entries_; }
   const ReplicaSet& replicas() const { return tally_.quorum().replicas; }
@@ -114,6 +119,7 @@ class GuardedWrite {
   const uint32_t vnode_;
   uint32_t sent_whole_ = 0;  // by ReplicaSet::BitOf
   bool is_kept_aside_ = false;
+  bool logs_late_ = false;
   bool awaits_sync_ = false;
   bool withdrawn_ = false;
   bool prepared_ = false;

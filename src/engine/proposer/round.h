@@ -17,7 +17,7 @@ inline constexpr uint64_t kFrameBit = uint64_t{1} << 11;
 constexpr uint64_t RoundOf(uint32_t stripe, uint64_t number) {
   return EntryId(kRoundBit | stripe, number);
 }
-// A share that has no batch is numbered from here, by its slot among the pending writes.
+// A share or a write that has no batch is numbered from here, by its slot among the pending writes.
 inline constexpr uint64_t kFirstShareRound = uint64_t{1} << 50;
 
 constexpr uint32_t StripeOfRound(uint64_t round) {

@@ -15,7 +15,7 @@ namespace kindred {
 OwnedArgs::OwnedArgs(Args args) {
   size_t bytes = 0;
   for (std::string_view arg : args) bytes += arg.size();
-  bytes_ = std::make_unique<char[]>(bytes);
+  bytes_ = std::make_unique_for_overwrite<char[]>(bytes);
   views_.reserve(args.size());
   char* next = bytes_.get();
   for (std::string_view arg : args) {
@@ -86,6 +86,19 @@ bool Commands::IsLocatedBy(const Topology& topology) const {
 bool Commands::IsBlind() const {
   const Command* one = single();
   return one != nullptr && one->row->blind != nullptr && one->row->blind(one->args.args());
+}
+
+// A script may read any key.
+bool ReplacedKeys::Has(size_t key) {
+  if (uses_.empty()) {
+    uses_.resize(commands_.keys.size(), commands_.HasScripts() ? Use::kNeeded : Use::kNone);
+    for (const Commands::Command& command : commands_.list) {
+      const Use use =
+          ReplacesUnseen(*command.row, command.args.args()) ? Use::kReplaced : Use::kNeeded;
+      for (const size_t each : command.keys) uses_[each] = std::max(uses_[each], use);
+    }
+  }
+  return key < uses_.size() && uses_[key] == Use::kReplaced;
 }
 
 }  // namespace kindred

@@ -101,6 +101,21 @@ struct Commands {
   bool IsBlind() const;
 };
 
+// The keys of which commands need no values, as they all ReplacesUnseen. Most keys are cached, so
+// it looks at the commands only when it is asked. They outlive it.
+class ReplacedKeys {
+ public:
+  explicit ReplacedKeys(const Commands& commands) : commands_(commands) {}
+
+  bool Has(size_t key);  // by its place among theirs; false beyond those
+
+ private:
+  enum class Use : uint8_t { kNone, kReplaced, kNeeded };
+
+  const Commands& commands_;
+  absl::InlinedVector<Use, 8> uses_;
+};
+
 }  // namespace kindred
 
 #endif  // KINDRED_REQUEST_COMMANDS_H_

@@ -141,7 +141,7 @@ constexpr CommandRow kRows[] = {
      .write = DoChange},
     {.name = "_evict",
      .arity = 3,
-     .flags = kFlagWrite,
+     .flags = kFlagWrite | kFlagNoValue,
      .keys = kFirstKey,
      .key_use = kKeyRemove | kKeyDelete,
      .kind = RowKind::kWrite,
@@ -163,7 +163,7 @@ constexpr CommandRow kRows[] = {
      .write = SwapRoster},
     {.name = "_expire",
      .arity = 3,
-     .flags = kFlagWrite,
+     .flags = kFlagWrite | kFlagNoValue,
      .keys = kFirstKey,
      .key_use = kKeyRemove | kKeyDelete,
      .kind = RowKind::kWrite,
@@ -211,6 +211,17 @@ const CommandRow& QueueRow() { return kRows[6]; }
 const CommandRow& ReapRow() { return kRows[7]; }
 const CommandRow& AddRow() { return kRows[8]; }
 const CommandRow& FreeRow() { return kRows[9]; }
+
+bool ReplacesUnseen(const CommandRow& row, Args args) {
+  if (row.read_record == TellRecord) return args.size() > 2 && args[2] == kOutlineWord;
+  if (row.kind != RowKind::kWrite || row.run != nullptr) return false;
+  if (row.write == DoChange) {
+    return args[2].starts_with(static_cast<char>(Change::What::kPut)) ||
+           args[2].starts_with(static_cast<char>(Change::What::kDelete));
+  }
+  const uint32_t use = KeyUseOf(row, args, 0);
+  return (use & kKeyOverwrite) != 0 || ((use & kKeyRemove) != 0 && (row.flags & kFlagNoValue) != 0);
+}
 
 bool MayBeOutline(const Record& record) {
   return std::ranges::any_of(record.versions, [](const Version& version) {

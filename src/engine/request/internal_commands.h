@@ -59,6 +59,9 @@ const CommandTable& NodeCommands();
 // The record without its values, unless they have to be merged to tell whether the key exists.
 // Collections keep their heads. It must never be stored.
 Record OutlineOf(Record record);
+// The command replaces or deletes its key, or leaves it alone, and never looks at the value. So it
+// can run on an outline.
+bool ReplacesUnseen(const CommandRow& row, Args args);
 // Also true of an empty string.
 bool MayBeOutline(const Record& record);
 

@@ -266,8 +266,14 @@ struct Rules {
   Rule delay_moved = true;       // clients get time to connect to it again
 
   // Headers (tests/sim/headers_test.cc).
-  Rule renew_headers = true;  // a header changes in the batch that changes its body
-  Rule delete_bodies = true;  // and a body goes with its header
+  Rule renew_headers = true;        // a header changes in the batch that changes its body
+  Rule delete_bodies = true;        // and a body goes with its header
+  Rule hide_outlines = true;        // an outline answers no read of the value
+  Rule log_when_decided = true;     // the own copy that replaces one is never taken back,
+  Rule unlogged_is_unknown = true;  // and until it is logged no shutdown is clean
+  Rule load_to_rewrite = true;      // a primary loads the body before it writes the value again,
+  Rule load_to_keep = true;         // and a replica if a write or a copy leaves the version,
+  Rule load_to_tell = true;         // or if it has to send the record
 
   // Bootstrap (cluster/seeker.h, tests/sim/founding_test.cc).
   Rule resume_alone = true;     // a listed node that holds keys is the cluster

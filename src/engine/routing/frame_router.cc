@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "loop/key_prefetcher.h"
+#include "request/internal_commands.h"
 #include "request/locate.h"
 #include "routing/forward.h"
 #include "state/room.h"
@@ -135,9 +136,11 @@ bool FrameRouter::TryRun(Stripe& stripe, const Located& command, const Turn& tur
       RoomNow(deps_.eviction, deps_.stripes) == Eviction::Room::kNone)
     return false;
   const std::string_view key = KeyOf(command);
-  CachedRecord* const entry = deps_.loader.IsLoading(key) ? nullptr : stripe.Find(key);
+  const Request request = frame->RequestAt(index, &views_);
+  const auto replaces = [&](const Record*) { return ReplacesUnseen(*request.row, request.args); };
+  CachedRecord* const entry = deps_.loader.IsLoading(key) ? nullptr : stripe.Find(key, replaces);
   if (entry == nullptr) {
-    deps_.loader.Load(stripe, std::string(key));
+    deps_.loader.Load(stripe, std::string(key), /*omits_body=*/replaces(nullptr));
     return false;
   }
   const FastPath::Origin origin{EntryId(frame->id, index), frame->sender.peer,
@@ -147,8 +150,8 @@ bool FrameRouter::TryRun(Stripe& stripe, const Located& command, const Turn& tur
     return deps_.own_copy.IsLeased(stripe, *entry, command.vnode, turn) ||
            Sabotaged(deps_.settings.rules.unchanged_under_lease);
   };
-  return deps_.primaries[command.stripe].fast_path().TryWrite(
-      frame->RequestAt(index, &views_), origin, *entry, command.vnode, is_leased, turn);
+  return deps_.primaries[command.stripe].fast_path().TryWrite(request, origin, *entry,
+                                                              command.vnode, is_leased, turn);
 }
 
 // --- the way back

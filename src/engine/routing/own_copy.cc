@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "command/run_command.h"
 #include "merging/merge_siblings.h"
+#include "request/internal_commands.h"
 #include "request/locate.h"
 #include "state/stripe_locks.h"
 #include "store/keys.h"
@@ -37,6 +38,11 @@ NodePages::Finder FinderIn(Stripe& stripe) {
 bool NeedsOnlyHeader(const CommandRow& row) {
   return (row.flags & kFlagNoTouch) != 0 && row.kind == RowKind::kRead &&
          !row.name.starts_with("object|");
+}
+
+CachedRecord* FindWithDetail(Stripe& stripe, std::string_view record_key, Detail detail) {
+  return detail == Detail::kOutline ? stripe.FindOutline(record_key)
+                                    : stripe.FindToRead(record_key);
 }
 
 // Its client has asked for a sloppy quorum, and a key has no majority.
@@ -152,12 +158,16 @@ bool OwnCopy::AnswerKey(const Request& request, Args args, std::string_view key,
   std::lock_guard lock(stripe.mutex());
   if (deps_.loader.IsLoading(record_key_)) return false;
   const bool writes = request.row->kind == RowKind::kWrite;
+  using enum Stripe::Access;
+  const Stripe::Access access = !writes                              ? kRead
+                                : ReplacesUnseen(*request.row, args) ? kReplace
+                                                                     : kWrite;
   CachedRecord* entry = NeedsOnlyHeader(*request.row) ? stripe.FindOutline(record_key_)
-                                                      : stripe.FindUnlocking(record_key_, writes);
+                                                      : stripe.FindUnlocking(record_key_, access);
   // If it has to be loaded that begins now, or who goes on with the command would look in vain
   // again.
   if (entry == nullptr) {
-    deps_.loader.Load(stripe, record_key_);
+    deps_.loader.Load(stripe, record_key_, /*omits_body=*/access == kReplace);
     return false;
   }
   if (!IsEnough(covered, stripe, *entry, vnode, turn)) return false;
@@ -272,12 +282,12 @@ bool OwnCopy::IsLeased(const Stripe& stripe, CachedRecord& entry, uint32_t vnode
 }
 
 const CachedRecord* OwnCopy::FindLeased(Stripe& stripe, std::string_view record_key, uint32_t vnode,
-                                        const Turn& turn) {
+                                        const Turn& turn, Detail detail) {
   SLOW_CHECK(stripe.mutex().IsHeld());
   if (!HasLeases(deps_.settings, turn) || !turn.view->IsReplica(vnode) ||
       deps_.loader.IsLoading(record_key))
     return nullptr;
-  CachedRecord* entry = stripe.FindToRead(record_key);
+  CachedRecord* entry = FindWithDetail(stripe, record_key, detail);
   if (entry == nullptr || Sabotaged(deps_.settings.rules.tell_leased)) return entry;
   return IsLeased(stripe, *entry, vnode, turn) ? entry : nullptr;
 }
@@ -300,7 +310,7 @@ bool OwnCopy::IsLeasedAs(const std::string& record_key, const Record& seen, uint
   const uint32_t vnode = turn.view->VnodeOfRecordKey(record_key);
   Stripe& stripe = deps_.stripes.OfVnode(vnode);
   std::lock_guard lock(stripe.mutex());
-  const CachedRecord* entry = FindLeased(stripe, record_key, vnode, turn);
+  const CachedRecord* entry = FindLeased(stripe, record_key, vnode, turn, Detail::kOutline);
   return entry != nullptr && entry->sequence <= deps_.store.durable() &&
          HaveSameDots(entry->record, seen) &&
          (NewestLive(seen, seen_ms) == nullptr || NewestLive(seen, turn.expiry_ms()) != nullptr);
@@ -335,12 +345,13 @@ void OwnCopy::WantLeasedWhole(uint32_t vnode, const Turn& turn) {
   deps_.step_joiner.WantWhole(vnode, turn);
 }
 
-std::optional<Record> OwnCopy::DecidedRecord(const std::string& record_key, const Turn& turn) {
+std::optional<Record> OwnCopy::DecidedRecord(const std::string& record_key, const Turn& turn,
+                                             Detail detail) {
   const uint32_t vnode = turn.view->VnodeOfRecordKey(record_key);
   if (!turn.view->IsReplica(vnode) || turn.view->HasToFill(vnode)) return {};
   Stripe& stripe = deps_.stripes.OfVnode(vnode);
   std::lock_guard lock(stripe.mutex());
-  CachedRecord* entry = stripe.FindToRead(record_key);
+  CachedRecord* entry = FindWithDetail(stripe, record_key, detail);
   if (entry == nullptr || entry->pins > 0) return {};
   std::optional<Record> record = WithDoneParts(stripe, *entry);
   if (!record.has_value() || Sabotaged(deps_.settings.rules.compute_from_decided)) return record;

@@ -14,6 +14,7 @@
 #include "loop/record_loader.h"
 #include "primary/primaries.h"
 #include "replica/replica.h"
+#include "request/internal_commands.h"
 #include "request/job.h"
 #include "request/request.h"
 #include "request/settings.h"
@@ -66,8 +67,9 @@ class OwnCopy {
                       const Turn& turn) const;
 
   // The key's record, if it is cached and committed, and no write of it is known to be in flight.
-  // It may be stale.
-  std::optional<Record> DecidedRecord(const std::string& record_key, const Turn& turn);
+  // It may be stale. With Detail::kOutline it may lack its value, here and in FindLeased.
+  std::optional<Record> DecidedRecord(const std::string& record_key, const Turn& turn,
+                                      Detail detail = Detail::kValue);
 
   // The entry's record, plus the shares that are known to be committed but are not yet applied.
   // Nothing: it has another group. REQUIRES: the stripe's lock.
@@ -75,7 +77,7 @@ class OwnCopy {
 
   // The key's entry, if a lease covers it. REQUIRES: the stripe's lock.
   const CachedRecord* FindLeased(Stripe& stripe, std::string_view record_key, uint32_t vnode,
-                                 const Turn& turn);
+                                 const Turn& turn, Detail detail = Detail::kValue);
   // What a node without a copy is told of the key, if a lease covers it.
   std::optional<Answered> TellLeased(const Ask& ask, uint32_t vnode, const Turn& turn);
 

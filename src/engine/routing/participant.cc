@@ -105,7 +105,8 @@ bool Participant::TryRead(Ballot& ballot, const Located& share, const Turn& turn
   Vote vote{Vote::What::kYes};
   for (const Share::Key& each : ballot.part->shares[share.index].keys) {
     Stripe& stripe = deps_.stripes[share.stripe];
-    const CachedRecord* entry = deps_.own_copy.FindLeased(stripe, each.key, share.vnode, turn);
+    const CachedRecord* entry =
+        deps_.own_copy.FindLeased(stripe, each.key, share.vnode, turn, each.detail);
     if (entry == nullptr && ballot.part->step == Part::Step::kPause)
       entry = FindSettled(stripe, each.key);
     if (entry == nullptr) return false;
@@ -153,8 +154,10 @@ bool Participant::TryPrepareShare(const Job& job, const Ballot& ballot, const Lo
   const Share& keys = ballot.part->shares[share.index];
   HeldRecords held;
   for (const Share::Key& each : keys.keys) {
-    CachedRecord* const entry =
-        deps_.loader.IsLoading(each.key) ? nullptr : deps_.stripes[share.stripe].Find(each.key);
+    const auto replaces = [&each](const Record*) { return IsWholeChange(each.change); };
+    CachedRecord* const entry = deps_.loader.IsLoading(each.key)
+                                    ? nullptr
+                                    : deps_.stripes[share.stripe].Find(each.key, replaces);
     if (entry == nullptr) return false;
     held.Add(entry);
   }

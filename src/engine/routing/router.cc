@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "primary/full_disk.h"
 #include "routing/forward.h"
 #include "routing/participant.h"
 
@@ -192,11 +193,19 @@ void Router::RunHere(Route& route, const Turn& turn) {
   Stripe& stripe = deps_.stripes.OfVnode(job.commands->vnode);
   Primary& primary = deps_.primaries.OfVnode(job.commands->vnode);
   std::lock_guard lock(stripe.mutex());
-  const auto held = deps_.loader.FindAllOrDefer(stripe, job.commands->keys, [&] {
+  const auto later = [&] {
     return [this, id = route.id](const Turn& then) {
       if (Route* loaded = routes_.Find(id)) RunHere(*loaded, then);
     };
-  });
+  };
+  ReplacedKeys replaced(*job.commands);
+  // A client's context may leave the version as a sibling. Where a disk is full, a write is weighed
+  // against the value.
+  const auto takes_outline = [&](size_t key, const Record*) {
+    return replaced.Has(key) && !job.consistency.context.has_value() && !deps_.disk.full() &&
+           !HasDiskTrouble(*turn.view, turn.view->ReplicasOf(job.commands->vnode));
+  };
+  const auto held = deps_.loader.FindAllOrDefer(stripe, job.commands->keys, later, takes_outline);
   if (!held.has_value()) return;
   route.place = JobPlace::kHere;
   primary.Run(job, route.id, held->entries(), turn);

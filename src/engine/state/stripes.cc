@@ -82,10 +82,13 @@ uint64_t Stripes::KeptBytes() const {
 }
 
 void Stripes::StartSplitting(const Settings& settings) {
+  const Rules& rules = settings.rules;
+  const bool stores_outlines = Sabotaged(rules.hide_outlines) ||
+                               Sabotaged(rules.log_when_decided) || Sabotaged(rules.load_to_keep);
   for (auto& stripe : stripes_) {
     std::lock_guard lock(stripe->mutex());
-    stripe->StartSplitting(
-        {settings.body_bytes_min, settings.rules.renew_headers, settings.rules.delete_bodies});
+    stripe->StartSplitting({settings.body_bytes_min, rules.renew_headers, rules.delete_bodies,
+                            rules.hide_outlines, !stores_outlines});
   }
 }
 

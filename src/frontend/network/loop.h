@@ -56,7 +56,8 @@ class Loop final : public LoopHost {
     // Looks several records up together, with I/O. Some may be left out, as kNotInMemory, where
     // others are large or cannot be read now: Store::Load has them in time.
     std::function<std::vector<Found>(std::span<const std::string> keys,
-                                     std::vector<std::string>* values)>
+                                     std::vector<std::string>* values,
+                                     std::span<const uint8_t> omits_bodies)>
         try_load;
     WorkerPool& workers;
     WorkerPool& script_workers;  // for what may take as long as it likes
@@ -240,8 +241,8 @@ class Loop final : public LoopHost {
   absl::btree_set<std::pair<uint64_t, uint64_t>> timers_;  // when, and which connection
   std::deque<uint64_t> waiting_;                           // that wait for their next turn
 
-  Outbox taken_;                   // of the Node, while it is emptied; kept for its memory
-  std::vector<std::string> load_;  // records that this turn wants from the disk
+  Outbox taken_;                    // of the Node, while it is emptied; kept for its memory
+  std::vector<Outbox::Load> load_;  // records that this turn wants from the disk
   Gate<Gated> gate_;
   std::deque<std::function<void()>> for_workers_;  // that the pool had no room for
 

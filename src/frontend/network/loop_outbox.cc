@@ -40,7 +40,7 @@ void Loop::DrainOutbox() {
       Inbox& inbox = (*all_)[post.loop]->inbox_;
       inbox.Post(std::move(post));
     }
-    for (Outbox::Load& load : taken_.loads) load_.push_back(std::move(load.key));
+    std::ranges::move(taken_.loads, std::back_inserter(load_));
     for (Outbox::Scan& scan : taken_.scans) {
       const uint64_t after = scan.after;
       gate_.Add(after, std::move(scan));
@@ -122,11 +122,15 @@ void Loop::RunTask(Outbox::Task task) {
 // threads for each. Much is dealt to several workers.
 void Loop::LoadOnWorkers() {
   for (size_t from = 0; from < load_.size(); from += kLoadsTogether) {
-    const size_t count = std::min(load_.size() - from, kLoadsTogether);
-    const auto first = std::make_move_iterator(load_.begin() + static_cast<std::ptrdiff_t>(from));
-    RunOnWorker([this, keys = std::vector<std::string>(first, first + count)] {
+    std::vector<std::string> keys;
+    std::vector<uint8_t> omits_bodies;
+    for (size_t i = from; i < std::min(load_.size(), from + kLoadsTogether); ++i) {
+      keys.push_back(std::move(load_[i].key));
+      omits_bodies.push_back(load_[i].omits_body ? 1 : 0);
+    }
+    RunOnWorker([this, keys = std::move(keys), omits_bodies = std::move(omits_bodies)] {
       LoadedEvent loaded{keys, {}, {}};
-      loaded.found = deps_.try_load(keys, &loaded.values);
+      loaded.found = deps_.try_load(keys, &loaded.values, omits_bodies);
       inbox_.Post(std::move(loaded));
     });
   }

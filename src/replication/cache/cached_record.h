@@ -34,7 +34,10 @@ struct CachedRecord {
   bool is_as_stored : 1 = false;            // the store is known to have just these bytes
   bool has_body : 1 = false;                // the store has it as a header and a body
   bool is_claimed : 1 = false;              // see KeyQueues::Claim
-  Record record;                            // what this replica shows
+  // Only the header is loaded: `record` has one version, which lacks its payload. It is durable,
+  // and nothing is logged. An entry that is whole never becomes an outline (replica/stripe.h).
+  bool is_outline : 1 = false;
+  Record record;  // what this replica shows
   // What the store holds, where that differs: a primary's own copy is logged before it shows.
   Record* logged = nullptr;      // its write owns it
   uint64_t logged_sequence = 0;  // of the last batch that touched the key
@@ -43,6 +46,7 @@ struct CachedRecord {
   // The generation of its vnode in which it was the same at enough replicas
   // (state/cache_generations.h); 0: in none.
   uint64_t generation = 0;
+  uint64_t omitted_bytes = 0;  // of the payload of an outline
 
  private:
   friend class RecordCache;

@@ -161,8 +161,9 @@ void RecordCache::Pack(size_t place) {
   CachedRecord* entry = OpenAt(table_.At(place));
   // Or a load that keeps deleting keys would fill the cache with their names.
   const bool is_collected = entry->record.empty() && entry->sequence != 0;
-  if (is_collected && !awaited_.Has(entry->key())) return Evict(place);
+  if ((is_collected || entry->is_outline) && !awaited_.Has(entry->key())) return Evict(place);
   Unlist(*entry);
+  if (entry->is_outline) return;
   PackedRecord* packed = PackedRecord::Make(*entry, grants_);
   if (packed == nullptr) return;
   packed->set_used(true);  // the hand may be about to come

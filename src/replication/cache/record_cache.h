@@ -2,7 +2,8 @@
 // stripes share: one whose keys are in demand has what the others do not use. The cache is where a
 // stripe's records live: every read and write goes through an entry, and an entry whose latest
 // change is not durable yet, or that somebody holds on to, stays. An entry for a key that does not
-// exist is an empty record. If a write has emptied it, it is dropped instead of being packed.
+// exist is an empty record. If a write has emptied it, it is dropped instead of being packed, and
+// so is an outline.
 //
 // Entries are *open*, as those want them who work on them, or *packed* (cache/packed_record.h),
 // which takes less than half of the memory. Who finds an entry has it opened. So that most are

@@ -82,6 +82,7 @@ struct Outbox {
   };
   struct Load {  // a record that needs the disk: comes back as OnLoaded
     std::string key;
+    bool omits_body = false;  // of a large record the header will do (store/header.h)
   };
   struct Scan {  // a page of a column: comes back as OnScanned, read when `after` is durable
     uint64_t ticket = 0;

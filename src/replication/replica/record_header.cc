@@ -21,9 +21,14 @@ std::string_view HeadOfPayload(const Version& version) {
 }  // namespace
 
 std::string RecordHeader::Encode(const Record& record) {
-  Record outline = record;
-  for (Version& version : outline.versions) version.payload = std::string(HeadOfPayload(version));
+  constexpr size_t kUsualContentBytes = 64;
+  Record outline{record.context, {}};
+  for (const Version& each : record.versions) {
+    outline.versions.push_back({each.dot, each.expires_ms, each.kind, each.guarded, each.renamed,
+                                std::string(HeadOfPayload(each)), each.written});
+  }
   std::string content;
+  content.reserve(kUsualContentBytes);
   ByteWriter out(&content);
   outline.Encode(out);
   for (size_t i = 0; i < record.versions.size(); ++i)

@@ -24,8 +24,8 @@ class RecordHeader {
   // Of a value of the column `records`, which may also be a small record. Nothing: it is neither.
   static std::optional<RecordHeader> Decode(std::string_view value);
 
-  // The record with its payloads cut off. It has the record's digest. It must not be cached, stored
-  // or copied to a replica, unless omitted_bytes() is 0.
+  // The record with its payloads cut off. It has the record's digest. Unless omitted_bytes() is 0,
+  // it must not be stored or copied to a replica, and is cached only as an outline.
   const Record& outline() const { return outline_; }
   uint64_t omitted_bytes() const;
 

@@ -43,6 +43,7 @@ Answered Refuse(const Stripe& stripe, const CachedRecord& entry, uint64_t id, ui
   nack.db = DbOf(entry.key());
   nack.flushed = stripe.flushed(nack.db);
   nack.record = entry.record;
+  if (entry.is_outline) nack.record.versions.clear();
   return {std::move(nack), entry.sequence};
 }
 
@@ -133,6 +134,13 @@ GuardResult Guard(Stripe& stripe, std::span<CachedRecord* const> entries, uint32
     return {What::kPrepared, stripe.groups_sequence()};
   }
   return {What::kToWrite, 0, TakeApplied(entries.front()->record, guarded.items.front())};
+}
+
+bool ReplacesWhole(const Replicate& copy, const Record* record) {
+  return record == nullptr || std::ranges::all_of(record->versions, [&](const Version& version) {
+           return copy.record.context.Covers(version.dot) &&
+                  std::ranges::count(copy.record.versions, version.dot, &Version::dot) == 0;
+         });
 }
 
 Answered OnReplicate(Stripe& stripe, CachedRecord& entry, const Replicate& replicate,

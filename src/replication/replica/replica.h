@@ -52,6 +52,8 @@ struct GuardResult {
 GuardResult Guard(Stripe& stripe, std::span<CachedRecord* const> entries, uint32_t vnode,
                   Guarded&& guarded, uint64_t clock, const GuardRules& rules);
 
+// Whether a merge with the copy leaves none of the record's versions (Stripe::TakesOutline).
+bool ReplacesWhole(const Replicate& copy, const Record* record);
 // Refused when it brings a version that a flush has killed, or may bring one that all have let go
 // of.
 Answered OnReplicate(Stripe& stripe, CachedRecord& entry, const Replicate& replicate,

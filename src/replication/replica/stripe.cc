@@ -8,6 +8,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "base/bytes.h"
 #include "base/check.h"
+#include "base/excused.h"
 #include "base/hash.h"
 #include "base/prefetch.h"
 #include "causal/collection_head.h"
@@ -41,6 +42,18 @@ bool HasDocument(const Record& record) {
   return std::ranges::any_of(record.versions, [](const Version& version) {
     return version.kind == Kind::kHash || version.kind == Kind::kJson;
   });
+}
+
+bool KeepsOutline(const CachedRecord& entry, const Record& after) {
+  return entry.is_outline && std::ranges::any_of(after.versions, [&](const Version& version) {
+           return version.kind != Kind::kTombstone && version.dot == entry.record.versions[0].dot;
+         });
+}
+
+void EndOutline(CachedRecord& entry) {
+  if (!entry.is_outline) return;
+  entry.is_outline = false;
+  entry.omitted_bytes = 0;
 }
 
 // Nearly always a write replaces all that the record has, and nothing is left to merge.
@@ -81,58 +94,67 @@ Stripe::Stripe(Store& store, CacheBudget& budget, ExpiryColumn& expiry_column)
 
 CachedRecord* Stripe::Find(std::string_view key) {
   CachedRecord* entry = cache_.Find(key);
-  if (entry != nullptr) {
-    ++found_at_hand_;
-    return entry;
-  }
+  if (entry == nullptr || !IsWhole(*entry)) return ReadWhole(key, entry);
+  ++found_at_hand_;
+  return entry;
+}
+
+// What does not decode is loaded again, and then the store finds that it is damaged.
+CachedRecord* Stripe::ReadWhole(std::string_view key, CachedRecord* outline) {
   std::string bytes;
   const Found found = store_.Get(Column::kRecords, key, &bytes);
-  if (found == Found::kNotInMemory) return nullptr;
-  // What does not decode is loaded again, and then the store finds that it is damaged.
-  Cache(key, found, bytes);
-  return cache_.Find(key);
+  return Cache(key, found, bytes, outline);
 }
 
 CachedRecord* Stripe::Borrow(std::string_view key) {
+  CachedRecord* entry = BorrowOutline(key);
+  return entry != nullptr && IsWhole(*entry) ? entry : nullptr;
+}
+
+CachedRecord* Stripe::BorrowOutline(std::string_view key) {
   CachedRecord* entry = cache_.Borrow(key);
   if (entry != nullptr) ++found_at_hand_;
   return entry;
 }
 
 CachedRecord* Stripe::FindToRead(std::string_view key) {
-  if (CachedRecord* entry = Borrow(key)) return entry;
+  if (CachedRecord* entry = BorrowOutline(key))
+    return IsWhole(*entry) ? entry : ReadWhole(key, entry);
   std::string bytes;
   const Found found = store_.Get(Column::kRecords, key, &bytes);
   return Lend(key, found, bytes);
 }
 
-CachedRecord* Stripe::FindUnlocking(std::string_view key, bool to_write) {
-  if (CachedRecord* entry = to_write ? cache_.Find(key) : cache_.Borrow(key)) {
+CachedRecord* Stripe::FindUnlocking(std::string_view key, Access access) {
+  const bool replaces = access == Access::kReplace;
+  if (CachedRecord* entry = access == Access::kRead ? cache_.Borrow(key) : cache_.Find(key)) {
+    if (!replaces && !IsWhole(*entry)) return ReadWhole(key, entry);
     ++found_at_hand_;
     return entry;
   }
+  const bool omits_body = replaces && MayHaveOutline(key);
   // An absent key ends at a filter, in less time than it takes to release the lock.
   const bool unlocks = !was_absent_;
   const uint64_t ticket = unlocks ? loads_.Begin(key) : 0;
   std::string bytes;
   if (unlocks) mutex_.unlock();
-  const Found found = store_.Get(Column::kRecords, key, &bytes);
+  const Found found =
+      omits_body ? store_.GetHeader(key, &bytes) : store_.Get(Column::kRecords, key, &bytes);
   if (unlocks) mutex_.lock();
   was_absent_ = found == Found::kMissing;
   // Another loop may have changed or cached the record meanwhile.
-  if (unlocks && (!loads_.End(key, ticket) || cache_.Has(key))) return Find(key);
-  if (!to_write) return Lend(key, found, bytes);
-  return found != Found::kNotInMemory && Cache(key, found, bytes) ? cache_.Find(key) : nullptr;
+  if (unlocks && (!loads_.End(key, ticket) || cache_.Has(key)))
+    return Find(key, [replaces](const Record*) { return replaces; });
+  if (access == Access::kRead) return Lend(key, found, bytes);
+  return omits_body ? CacheHeader(key, found, bytes) : Cache(key, found, bytes);
 }
 
 CachedRecord* Stripe::Lend(std::string_view key, Found found, std::string_view bytes) {
   if (found == Found::kNotInMemory) return nullptr;
   // A command looks its pages up again if it has to wait for one, or changes them.
   if (found == Found::kFound &&
-      (IsPageKey(key) || bytes.size() > kUncachedBytesMax || cache_.Admits(key))) {
-    Cache(key, found, bytes);
-    return cache_.Find(key);
-  }
+      (IsPageKey(key) || bytes.size() > kUncachedBytesMax || cache_.Admits(key)))
+    return Cache(key, found, bytes);
   uncached_.key_bytes.assign(key.begin(), key.end());
   if (found == Found::kMissing && uncached_.record.empty()) return &uncached_;
   std::optional<Record> record = DecodeStoredRecord(found == Found::kFound ? bytes : "");
@@ -144,29 +166,42 @@ CachedRecord* Stripe::Lend(std::string_view key, Found found, std::string_view b
 
 CachedRecord* Stripe::FindAsOf(uint64_t sequence, const std::string& key, std::string_view bytes) {
   CachedRecord* entry = cache_.Find(key);
-  if (entry != nullptr || cache_.evicted() > sequence) return entry;
+  if (entry != nullptr && IsWhole(*entry)) return entry;
+  if (cache_.evicted() > sequence) return nullptr;
   if (IsOnlyHeader(bytes)) {
     const RecordHeader header = HeaderOfEntry({key, std::string(bytes)}, flushed_[DbOf(key)]);
-    return header.omitted_bytes() == 0 ? CacheOutline(key, header) : nullptr;
+    return entry == nullptr && header.omitted_bytes() == 0 ? CacheOutline(key, header) : nullptr;
   }
-  OnLoaded(key, bytes.empty() ? Found::kMissing : Found::kFound, bytes);
-  return cache_.Find(key);
+  return Cache(key, bytes.empty() ? Found::kMissing : Found::kFound, bytes, entry);
 }
 
 bool Stripe::OnLoaded(const std::string& key, Found found, std::string_view bytes) {
   CHECK(found != Found::kNotInMemory);
-  return cache_.Find(key) != nullptr || Cache(key, found, bytes);
+  CachedRecord* entry = cache_.Find(key);
+  return (entry != nullptr && !entry->is_outline) || Cache(key, found, bytes, entry) != nullptr;
 }
 
-bool Stripe::Cache(std::string_view key, Found found, std::string_view bytes) {
+CachedRecord* Stripe::Cache(std::string_view key, Found found, std::string_view bytes,
+                            CachedRecord* outline) {
+  if (found == Found::kNotInMemory) return nullptr;
   std::optional<Record> record = DecodeStoredRecord(found == Found::kFound ? bytes : "");
-  if (!record.has_value()) return false;
-  CachedRecord* entry = cache_.Insert(key, *std::move(record));
+  if (!record.has_value()) return nullptr;
+  CachedRecord* entry = outline;
+  if (outline == nullptr) {
+    entry = cache_.Insert(key, *std::move(record));
+  } else {
+    SLOW_CHECK(DropUpTo(*record, flushed_[DbOf(key)]).Digest() == outline->record.Digest() ||
+               Excused(splitting_.store_no_outlines));
+    entry->record = *std::move(record);
+    EndOutline(*entry);
+    cache_.Resized(*entry);
+  }
+  entry->used = true;
   entry->is_as_stored = true;
   entry->has_body = found == Found::kFound && HasHeader(bytes);
   Normalize(*entry);
   cache_.Trim(store_.durable(), entry);
-  return true;
+  return entry;
 }
 
 void Stripe::Normalize(CachedRecord& entry) {
@@ -183,6 +218,7 @@ void Stripe::Normalize(CachedRecord& entry) {
   if (!below && std::ranges::none_of(entry.record.versions, is_flushed)) return;
   entry.is_as_stored = false;
   entry.record = DropUpTo(std::move(entry.record), flushed);
+  if (entry.record.versions.empty()) EndOutline(entry);
   cache_.Resized(entry);
 }
 
@@ -194,12 +230,16 @@ void Stripe::AddTo(Batch* batch, CachedRecord& entry, const Record& after, const
   CHECK(parts.has_value());
   const Counts::Number was = NumberOf(before), is = NumberOf(after);
   if (was != is) counts_.Fetch(parts->slot, parts->db);
+  CHECK(!KeepsOutline(entry, after) || Excused(splitting_.store_no_outlines));
   LogWhole(key, batch);
   if (after.empty() || (is_alone_ && IsDead(after))) {
     DeleteRecord(entry, before, batch);
   } else {
     StoreRecord(entry, before, after, delta, batch);
   }
+  const uint64_t omitted_bytes = entry.is_outline ? entry.omitted_bytes : 0;
+  batch->dead.bodies += omitted_bytes;
+  EndOutline(entry);
   entry.is_as_stored = true;
   loads_.OnChange(key);
   if (stale_.IsIndexed(key)) MarkStale(entry, after, batch);
@@ -207,12 +247,13 @@ void Stripe::AddTo(Batch* batch, CachedRecord& entry, const Record& after, const
 
   if (digests_.follows()) ChangeDigest(parts->slot, key, before, after, batch);
   const bool is_own = parts->db == kOwnDatabase;
-  if (kept_.follows() && !is_own) {
-    kept_.OnChange(key, DbOf(key), KeptBytesOf(key, before), KeptBytesOf(key, after), batch);
+  if (kept_.follows() && FlaggedDbOf(key) < kDatabases) {
+    kept_.OnChange(key, DbOf(key), KeptBytesOf(key, before) + omitted_bytes,
+                   KeptBytesOf(key, after), batch);
   }
   if (!is_alone_ && HoldsTooMuch(after)) to_settle_.emplace_back(key);
 
-  if (!is_own) NoteTurnover(StoredBytesOf(key, before), StoredBytesOf(key, after));
+  if (!is_own) NoteTurnover(StoredBytesOf(key, before) + omitted_bytes, StoredBytesOf(key, after));
   NoteCollections(key, before, after, batch);
   if (was == is || parts->db >= kDatabases) return;
   batch->counts.push_back(CountChangeOf(parts->slot, parts->db, is - was));
@@ -299,6 +340,7 @@ void Stripe::Shown(CachedRecord& entry, Record&& next, uint64_t sequence) {
 }
 
 void Stripe::Log(CachedRecord& entry, Record* next) {
+  CHECK(!entry.is_outline || Excused(splitting_.store_no_outlines));  // Revert needs the value
   AddTo(&to_log_, entry, *next);
   logging_.push_back(&entry);
   entry.logged = next;
@@ -479,7 +521,7 @@ bool Stripe::IsOver(const Guarded& group) {
   return std::ranges::all_of(group.items, [&](const Guarded::Item& item) {
     const Dot& dot = item.dot;
     if (dot.time <= flushed_[DbOf(item.key)]) return true;
-    const CachedRecord* entry = Find(item.key);
+    const CachedRecord* entry = Find(item.key, [](const Record*) { return true; });
     return entry != nullptr && entry->record.context.Covers(dot);
   });
 }
@@ -627,8 +669,7 @@ uint64_t Stripe::Flush(uint8_t db, uint64_t time) {
     const Record& stored = entry.logged != nullptr ? *entry.logged : entry.record;
     const Counts::Number is = NumberOf(stored);
     if (is.keys == 0) return;
-    if (kept_.follows())
-      kept_.OnChange(entry.key(), db, 0, KeptBytesOf(entry.key(), stored), &batch);
+    if (kept_.follows()) kept_.OnChange(entry.key(), db, 0, KeptBytesOf(entry), &batch);
     if (IsPageKey(entry.key())) return;
     batch.counts.push_back(CountChangeOf(SplitRecordKey(entry.key())->slot, db, is));
   });
@@ -724,6 +765,11 @@ size_t KeptBytesOf(std::string_view record_key, const RecordHeader& header) {
   return KeptBytesOf(record_key, header.outline()) + header.omitted_bytes();
 }
 
+size_t KeptBytesOf(const CachedRecord& entry) {
+  return KeptBytesOf(entry.key(), entry.logged != nullptr ? *entry.logged : entry.record) +
+         entry.omitted_bytes;
+}
+
 uint64_t HashOf(std::string_view record_key, const Record& record) {
   return record.empty() ? 0 : Hash64(record_key, record.Digest());
 }
@@ -743,6 +789,10 @@ Record Applied(const Record& record, const Guarded::Item& item) {
   const uint64_t actor = item.dot.actor;
   if (record.context.TimeOf(actor) >= item.base.TimeOf(actor)) marked.context.Add(item.dot);
   return marked;
+}
+
+bool ReplacesWhole(const Guarded::Item& item, const Record* record) {
+  return IsWholeChange(item.change) && (record == nullptr || Replaces(item, *record));
 }
 
 Record TakeApplied(const Record& record, Guarded::Item& item) {

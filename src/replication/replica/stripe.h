@@ -2,6 +2,10 @@
 // not decided, what it has granted, its flush watermarks and its counts of live keys. A record, its
 // expiry entries, its counts and its slot's digest change together, in one batch.
 //
+// A write that replaces a large record needs only its header. The entry is then an *outline*
+// (CachedRecord::is_outline). Only callers that say so get one. For all others the key is not
+// cached, and its body is loaded into the same entry.
+//
 // One object behind one short lock: every method but mutex() needs it held. Nothing here waits.
 #ifndef KINDRED_REPLICA_STRIPE_H_
 #define KINDRED_REPLICA_STRIPE_H_
@@ -19,6 +23,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
+#include "absl/functional/function_ref.h"
 #include "base/mutex.h"
 #include "base/rule.h"
 #include "cache/record_cache.h"
@@ -57,14 +62,20 @@ class Stripe {
   // The entry of a record key; made from the store where that needs no I/O. Null: the record has to
   // be loaded. The pointer is good until the next look-up, longer while it is pinned.
   CachedRecord* Find(std::string_view key);
-  // The same for who only reads it, and at once (RecordCache). Null if it is not at hand.
+  // The same, but it may be an outline if the caller takes that. Before the header is read, the
+  // caller is asked with null whether it may take any.
+  using TakesOutline = absl::FunctionRef<bool(const Record* outline)>;
+  CachedRecord* Find(std::string_view key, TakesOutline takes_outline);
+  // Find for who only reads it, and at once (RecordCache). Null if it is not at hand.
   CachedRecord* Borrow(std::string_view key);
+  CachedRecord* BorrowOutline(std::string_view key);  // or the whole record
   // Borrow, or else Find. But a key that the store lacks gets no place in the cache, nor does one
   // that the cache does not admit.
   CachedRecord* FindToRead(std::string_view key);
   // Find or FindToRead, for a caller that has no entry in hand and no other stripe's lock. It may
   // release the lock while the store reads a file, so that other loops do not wait for that.
-  CachedRecord* FindUnlocking(std::string_view key, bool to_write);
+  enum class Access : uint8_t { kRead, kWrite, kReplace };  // the last takes any outline
+  CachedRecord* FindUnlocking(std::string_view key, Access access);
   // Find for a key whose record is known as it was in the store when `sequence` was durable.
   // Null also if it may have changed since, or `bytes` lack a body that it needs.
   CachedRecord* FindAsOf(uint64_t sequence, const std::string& key, std::string_view bytes);
@@ -107,6 +118,8 @@ class Stripe {
     size_t body_bytes_min = 0;  // see IsLargeRecord
     Rule renew_headers = true;
     Rule delete_bodies = true;
+    Rule hide_outlines = true;
+    Rule store_no_outlines = true;  // which is up to the callers
   };
   // From now on, large records are written as a header and a body.
   void StartSplitting(const Splitting& splitting) { splitting_ = splitting; }
@@ -114,9 +127,13 @@ class Stripe {
   bool Split(CachedRecord& entry);
   // FindToRead for a command that looks at no value. A string or a document may lack its payload.
   CachedRecord* FindOutline(std::string_view key);
+  // Whether the key's header may become an outline, so that it is worth loading by itself.
+  bool WantsHeader(std::string_view key) const { return MayHaveOutline(key) && !cache_.Has(key); }
+  // OnLoaded for a header without its body. False: the whole record has to be loaded.
+  bool OnHeaderLoaded(std::string_view key, std::string_view bytes);
   // Write, for a large record that is not loaded: `header` is that of the store when `as_of` was
-  // durable, after the flushes. False, and nothing is done, if it is cached or may have changed.
-  // REQUIRES: `next` is dead
+  // durable, after the flushes. False, and nothing is done, if it is whole in the cache, is in use,
+  // or may have changed. REQUIRES: `next` is dead
   bool WriteUnloaded(uint64_t as_of, std::string_view key, const RecordHeader& header, Record next);
 
   // --- groups of writes; `entries` are those of a group's keys, in their order
@@ -255,9 +272,18 @@ class Stripe {
   Store& store() { return store_; }
 
  private:
-  // Puts what the store has into the cache, which lacks the key. False: it is no record.
-  bool Cache(std::string_view key, Found found, std::string_view bytes);
-  // The same, if the cache admits it; else it is only lent. Null: it has to be loaded.
+  bool IsWhole(const CachedRecord& entry) const {
+    return !entry.is_outline || Sabotaged(splitting_.hide_outlines);
+  }
+  // Reads the whole record, if that needs no I/O. `outline`: the key's entry, if it has one.
+  CachedRecord* ReadWhole(std::string_view key, CachedRecord* outline);
+  // Puts what the store has into the cache, which has at most the key's `outline`. Null: it has to
+  // be loaded, or is no record.
+  CachedRecord* Cache(std::string_view key, Found found, std::string_view bytes,
+                      CachedRecord* outline = nullptr);
+  // The same for a key that the cache lacks, and what Store::GetHeader has found.
+  CachedRecord* CacheHeader(std::string_view key, Found found, std::string_view bytes);
+  // Cache, if the cache admits it; else it is only lent. REQUIRES: the cache lacks the key
   CachedRecord* Lend(std::string_view key, Found found, std::string_view bytes);
   // Adds that the store's record of the entry becomes `after`. `delta`, if any, makes its value
   // of the stored one.
@@ -268,6 +294,9 @@ class Stripe {
                    const Change* delta, Batch* batch);
   void DeleteRecord(CachedRecord& entry, const Record& before, Batch* batch);
   void DeleteBody(CachedRecord& entry, const Record& before, Batch* batch);
+  bool MayHaveOutline(std::string_view key) const {
+    return splitting_.body_bytes_min != 0 && FlaggedDbOf(key) < kDatabases;
+  }
   CachedRecord* CacheOutline(std::string_view key, const RecordHeader& header);
   void RaiseFormat(char format, Batch* batch);
   void ChangeDigest(uint16_t slot, std::string_view key, const Record& before, const Record& after,
@@ -342,6 +371,7 @@ size_t StoredBytesOf(std::string_view record_key, const Record& record);
 // those that await the reaper count as freed.
 size_t KeptBytesOf(std::string_view record_key, const Record& record);
 size_t KeptBytesOf(std::string_view record_key, const RecordHeader& header);
+size_t KeptBytesOf(const CachedRecord& entry);  // as it is stored
 
 // Of a record and its key, for the digests of slots. It is the same where the same versions are, be
 // they buried or not. 0: there is no record.
@@ -349,9 +379,17 @@ uint64_t HashOf(std::string_view record_key, const Record& record);
 // The same with what counts of it.
 SlotDigests::Item DigestItemOf(std::string_view record_key, const Record& record);
 
+// It is a new value or a deletion, and so owes nothing to the value before it.
+inline bool IsWholeChange(const Change& change) {
+  return change.what == Change::What::kPut || change.what == Change::What::kDelete;
+}
+
 // What an item makes of a record.
 Record Applied(const Record& record, const Guarded::Item& item);
-// The same, but it may take the item's value away. REQUIRES: it is no marker
+// Whether that has nothing of the record's versions, so that an outline will do. Null: of any
+// record that the item's base covers.
+bool ReplacesWhole(const Guarded::Item& item, const Record* record);
+// Applied, but it may take the item's value away. REQUIRES: it is no marker
 Record TakeApplied(const Record& record, Guarded::Item& item);
 
 // The record that a guarded write makes: it replaces what its base has seen, but for the siblings

@@ -26,6 +26,17 @@ size_t EncodedBytesOf(const Record& record) {
 // What a header takes in `records`, for the count of dead bytes.
 constexpr size_t kUsualHeaderBytes = 64;
 
+// Nothing unless it can stay in the cache as an outline. Siblings may outlive a write, and commands
+// merge the versions of a collection before they run.
+std::optional<RecordHeader> OutlinedHeaderOf(std::string_view bytes, uint64_t flushed) {
+  std::optional<RecordHeader> header = RecordHeader::Decode(bytes);
+  if (!header.has_value()) return {};
+  header->DropUpTo(flushed);
+  const auto& versions = header->outline().versions;
+  if (versions.size() > 1 || std::ranges::any_of(versions, IsCollection, &Version::kind)) return {};
+  return header;
+}
+
 }  // namespace
 
 void Stripe::StoreRecord(CachedRecord& entry, const Record& before, const Record& after,
@@ -82,8 +93,8 @@ bool Stripe::Split(CachedRecord& entry) {
 }
 
 CachedRecord* Stripe::FindOutline(std::string_view key) {
-  if (splitting_.body_bytes_min == 0) return FindUnlocking(key, /*to_write=*/false);
-  if (CachedRecord* entry = Borrow(key)) return entry;
+  if (splitting_.body_bytes_min == 0) return FindToRead(key);
+  if (CachedRecord* entry = BorrowOutline(key)) return entry;
   std::string bytes;
   const Found found = store_.GetHeader(key, &bytes);
   if (found != Found::kFound || !HasHeader(bytes)) return Lend(key, found, bytes);
@@ -98,27 +109,51 @@ CachedRecord* Stripe::FindOutline(std::string_view key) {
   return &uncached_;
 }
 
+CachedRecord* Stripe::Find(std::string_view key, TakesOutline takes_outline) {
+  CachedRecord* entry = cache_.Find(key);
+  if (entry != nullptr) {
+    ++found_at_hand_;
+  } else if (MayHaveOutline(key) && takes_outline(nullptr)) {
+    std::string bytes;
+    const Found found = store_.GetHeader(key, &bytes);
+    entry = CacheHeader(key, found, bytes);
+  } else {
+    return ReadWhole(key, nullptr);
+  }
+  if (entry == nullptr || IsWhole(*entry) || takes_outline(&entry->record)) return entry;
+  return ReadWhole(key, entry);
+}
+
+CachedRecord* Stripe::CacheHeader(std::string_view key, Found found, std::string_view bytes) {
+  if (found != Found::kFound || !HasHeader(bytes)) return Cache(key, found, bytes);
+  const std::optional<RecordHeader> header = OutlinedHeaderOf(bytes, flushed_[DbOf(key)]);
+  return header.has_value() ? CacheOutline(key, *header) : ReadWhole(key, nullptr);
+}
+
+bool Stripe::OnHeaderLoaded(std::string_view key, std::string_view bytes) {
+  if (cache_.Has(key)) return true;
+  const std::optional<RecordHeader> header = OutlinedHeaderOf(bytes, flushed_[DbOf(key)]);
+  if (header.has_value()) CacheOutline(key, *header);
+  return header.has_value();
+}
+
 CachedRecord* Stripe::CacheOutline(std::string_view key, const RecordHeader& header) {
   CachedRecord* entry = cache_.Insert(key, header.outline());
-  entry->has_body = true;
+  entry->used = entry->has_body = true;
+  entry->omitted_bytes = header.omitted_bytes();
+  entry->is_outline = entry->omitted_bytes != 0;
   cache_.Trim(store_.durable(), entry);
   return entry;
 }
 
-// The outline is in the cache only until this returns.
+// An outline of siblings or of a collection is in the cache only until this returns.
 bool Stripe::WriteUnloaded(uint64_t as_of, std::string_view key, const RecordHeader& header,
                            Record next) {
   CHECK(StoredBytesOf(key, next) == 0);
-  if (header.omitted_bytes() == 0 || cache_.Has(key) || cache_.evicted() > as_of) return false;
-  CachedRecord& entry = *CacheOutline(key, header);
-  Batch batch;
-  AddTo(&batch, entry, next);
-  batch.dead.bodies += header.omitted_bytes();
-  const size_t outline_bytes = StoredBytesOf(key, header.outline());
-  NoteTurnover(outline_bytes + header.omitted_bytes(), outline_bytes);
-  if (kept_.follows() && FlaggedDbOf(key) < kDatabases)
-    kept_.OnChange(key, DbOf(key), header.omitted_bytes(), 0, &batch);
-  Shown(entry, std::move(next), store_.Commit(std::move(batch)));
+  if (header.omitted_bytes() == 0 || cache_.evicted() > as_of) return false;
+  CachedRecord* const cached = cache_.Borrow(key);
+  if (cached != nullptr && (!cached->is_outline || cached->pins > 0)) return false;
+  Write(cached != nullptr ? *cached : *CacheOutline(key, header), std::move(next));
   return true;
 }
 

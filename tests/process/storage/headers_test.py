@@ -46,6 +46,39 @@ def test_exists_ttl_and_type_read_no_values_and_maxmemory_needs_no_count(directo
     assert set(send(server, [("get", key) for key in KEYS])) == {VALUE}
 
 
+def overwrite_and_delete(directory, nodes):
+    cluster = loaded(Cluster(directory, nodes, (*OPTIONS, "--maxmemory", "1gb")))
+    cluster.stop()
+    cluster.restart()
+    before = read_until_quiet(cluster, 0.5)
+    new = os.urandom(2000)
+    with cluster[0].client() as client:
+        for key in KEYS[:100]:
+            assert client("set", key, new) == "OK"
+            assert client("del", 100 + key) == 1
+    assert set(send(cluster[0], [("setex", key, 1000, new) for key in KEYS[200:600]])) == {"OK"}
+    for key in KEYS[600:900:2]:
+        assert send(cluster[0], [("mset", key, "small", key + 1, new)]) == ["OK"]
+    assert read_until_quiet(cluster, 0.5) - before < nodes * DATA_BYTES / 10
+    values = [new] * 100 + [None] * 100 + [new] * 400 + [b"small", new] * 150 + [VALUE] * 100
+    kept = sum(len(value) + 100 for value in values if value)
+    for server in cluster:
+        wait_until(lambda: 0.99 * kept < int(info(server, "memory")["maxmemory_data"]) < kept)
+    for server in cluster:
+        server.kill()
+    cluster.restart()
+    for server in cluster:
+        assert send(server, [("with", "r", "local", "get", key) for key in KEYS]) == values
+
+
+def test_overwriting_reads_no_values_on_one_node(directory):
+    overwrite_and_delete(directory, 1)
+
+
+def test_overwriting_reads_no_values_on_three_nodes(directory):
+    overwrite_and_delete(directory, 3)
+
+
 def test_an_incremental_backup_reads_only_the_large_values_that_have_changed(directory):
     server = loaded(cluster := Cluster(directory, 1, OPTIONS))[0]
     backup = ("backup", address(server), f"{directory}/backups")

@@ -77,6 +77,9 @@ class StripeHeaders : public StripeFixture {
     store_.Sync();
     stripe_.Uncache(Key("k"), store_.durable());
   }
+  CachedRecord* Outline() {
+    return stripe_.Find(Key("k"), [](const Record*) { return true; });
+  }
   size_t Bodies() { return store_.Scan({Column::kBodies, {}, {}}).size(); }
 
   uint64_t time_ = 0;
@@ -102,6 +105,60 @@ TEST_F(StripeHeaders, AnOutlineIsLentButNeverCached) {
   EXPECT_EQ(Values(stripe_.FindOutline(Key("k"))->record), Strings{""});
   EXPECT_EQ(store_.bodies_read(), 0u);
   EXPECT_EQ(Values(stripe_.FindToRead(Key("k"))->record), Strings{"large"});
+}
+
+TEST_F(StripeHeaders, AnOutlineIsHiddenFromReadersUntilItsBodyIsLoadedIntoIt) {
+  stripe_.StartSplitting({4});
+  Set("large");
+  CachedRecord* const outline = Outline();
+  ASSERT_TRUE(outline->is_outline);
+  ++outline->pins;
+  EXPECT_EQ(stripe_.FindOutline(Key("k")), outline) << "which tells that it is being written";
+  store_.set_not_in_memory_chance(1);
+  EXPECT_EQ(stripe_.Borrow(Key("k")), nullptr);
+  EXPECT_EQ(stripe_.Find(Key("k")), nullptr);
+  EXPECT_EQ(stripe_.FindToRead(Key("k")), nullptr);
+  EXPECT_EQ(stripe_.FindUnlocking(Key("k"), Stripe::Access::kRead), nullptr);
+  EXPECT_EQ(stripe_.FindUnlocking(Key("k"), Stripe::Access::kWrite), nullptr);
+  EXPECT_EQ(store_.bodies_read(), 0u);
+  const Page page = store_.Scan({});
+  EXPECT_EQ(stripe_.FindAsOf(store_.durable(), Key("k"), page.front().value), outline);
+  EXPECT_EQ(Values(stripe_.Borrow(Key("k"))->record), Strings{"large"});
+}
+
+TEST_F(StripeHeaders, AnOutlineCountsWithItsBodyAlsoAfterAFlushThatSparesIt) {
+  stripe_.kept().Begin();
+  stripe_.kept().Pass({});
+  stripe_.StartSplitting({4});
+  time_ = 10;
+  Set("large");
+  const int64_t kept = stripe_.kept().total();
+  CachedRecord& entry = *Outline();
+  stripe_.Flush(0, 5);
+  EXPECT_EQ(stripe_.kept().total(), kept);
+  stripe_.Write(entry, RecordOf(StringAt({kMe, 20}, "abc"), entry.record.context));
+  store_.Sync();
+  EXPECT_EQ(stripe_.kept().total(), kept - 2);
+  EXPECT_EQ(Bodies(), 0u);
+  EXPECT_EQ(store_.bodies_read(), 0u);
+}
+
+TEST_F(StripeHeaders, AFlushLeavesNoOutline) {
+  stripe_.StartSplitting({4});
+  Set("large");
+  CachedRecord& entry = *Outline();
+  stripe_.Flush(0, time_);
+  EXPECT_EQ(stripe_.Borrow(Key("k")), &entry);
+  EXPECT_EQ(KeptBytesOf(entry), 0u);
+}
+
+TEST_F(StripeHeaders, SiblingsAreLoadedWhole) {
+  stripe_.StartSplitting({4});
+  Set("large");
+  CachedRecord& entry = Entry(Key("k"));
+  stripe_.Write(entry, Put(entry.record, {}, StringAt({kMe + 1, 9}, "sibling")));
+  Unload();
+  EXPECT_EQ(Values(Outline()->record), (Strings{"sibling", "large"}));
 }
 
 TEST_F(StripeHeaders, AnUnloadedRecordIsDeletedOnlyIfItHasNotChanged) {

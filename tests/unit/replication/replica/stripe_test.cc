@@ -648,7 +648,8 @@ TEST_F(StripeTest, ALookupWithoutTheLockSeesAWriteThatOvertookIt) {
       if (is_evicted) stripe.Uncache(Key("k"), store.durable());
     };
     std::lock_guard lock(stripe.mutex());
-    EXPECT_EQ(Values(stripe.FindUnlocking(Key("k"), false)->record), Strings{"new"});
+    EXPECT_EQ(Values(stripe.FindUnlocking(Key("k"), Stripe::Access::kRead)->record),
+              Strings{"new"});
   }
 }
 
