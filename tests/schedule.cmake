@@ -15,7 +15,7 @@ set(KINDRED_SIDE_BY_SIDE
   s3_providers restore replica_roles redis_version
   startup_import disk_damage swapdb avg_ttl key_events report redis_settings refusals
   released_data older_peers install package surroundings config links subcommands command_list
-  key_uses secrets headers finalize pushes queued_commands cold_reads)
+  key_uses secrets headers migration finalize pushes queued_commands cold_reads)
 
 # These are left to `make test-long`: a whole test, or with test:pattern the cases whose names match.
 # Every feature keeps a case with real processes in `make test`.

@@ -63,15 +63,14 @@ void Database::FitLevels() {
   unfitted_bytes_ = 0;
   rocksdb::ColumnFamilyHandle* const records = HandleOf(Column::kRecords);
   const ColumnBytes bytes = ColumnBytes::Of(*open_.db, records);
-  const LevelShape shape = LevelShape::For(bytes.tables, settings_.memtable_bytes, bytes.blobs);
+  const LevelShape shape = LevelShape::For(bytes.tables, settings_.memtable_bytes);
   if (shape == shape_ || !open_.db->SetOptions(records, shape.AsOptions()).ok()) return;
   shape_ = shape;
   open_.pace->set_memtable_bytes(shape.memtable_bytes);
 }
 
-// Beside blobs, tables take little space and are rewritten often.
 void Database::FitCompression() {
-  const bool dense = !shape_.is_for_blobs && open_.compression->prefers_dense();
+  const bool dense = open_.compression->prefers_dense();
   if (dense != is_dense_ &&
       open_.db->SetOptions(HandleOf(Column::kRecords), LastLevelCompression(dense)).ok())
     is_dense_ = dense;

@@ -1,6 +1,7 @@
 #include "disk/reclaim_pass.h"
 
 #include <algorithm>
+#include <string>
 #include <utility>
 
 #include "rocks/properties.h"
@@ -8,9 +9,6 @@
 namespace kindred {
 
 namespace {
-
-// A step relocates this many times the bytes of the table that it rewrites, if there are that many.
-constexpr uint64_t kRelocatedPerTableByte = 16;
 
 rocksdb::SequenceNumber NewestInTables(const rocksdb::ColumnFamilyMetaData& files) {
   rocksdb::SequenceNumber newest = 0;
@@ -22,17 +20,17 @@ rocksdb::SequenceNumber NewestInTables(const rocksdb::ColumnFamilyMetaData& file
 
 }  // namespace
 
-ReclaimPass::ReclaimPass(Database& database, Column column, Owner& owner)
+ReclaimPass::ReclaimPass(Database& database, Column column, BeforeStep before_step)
     : database_(database),
       db_(*database.db()),
       column_(column),
       handle_(database.HandleOf(column)),
       options_(db_.GetOptions(handle_)),
-      owner_(owner) {}
+      before_step_(std::move(before_step)) {}
 
 bool ReclaimPass::NextStep() {
   if (has_failed_) return false;
-  const std::optional<uint64_t> scratch_bytes = owner_.BeforeStep(std::exchange(waits_, false));
+  const std::optional<uint64_t> scratch_bytes = before_step_(std::exchange(waits_, false));
   if (!scratch_bytes.has_value()) return false;
   scratch_bytes_ = *scratch_bytes;
   db_.GetColumnFamilyMetaData(handle_, &files_);
@@ -43,7 +41,6 @@ bool ReclaimPass::NextStep() {
 bool ReclaimPass::MergeLevels() {
   if (!Flush() || !NextStep()) return false;
   flushed_sequence_ = NewestInTables(files_);
-  for (const auto& file : files_.blob_files) flushed_blob_files_.push_back(file.blob_file_number);
   bool is_done = MergeLevel0();
   for (int level = 1; is_done && level <= last_level(); ++level) is_done = MergeLevel(level);
   return is_done;
@@ -88,65 +85,6 @@ bool ReclaimPass::MergeLevel(int level) {
     if (is_last ? Compact({*table}, level, 0)
                 : Compact({*table}, level + 1, OverlappingBytes(*table, level + 1)))
       from = table->largestkey + '\0';
-  }
-  return false;
-}
-
-std::vector<rocksdb::BlobMetaData> ReclaimPass::MergedBlobFiles() {
-  std::vector<rocksdb::BlobMetaData> files = files_.blob_files;
-  std::erase_if(files, [&](const rocksdb::BlobMetaData& file) {
-    return !std::ranges::binary_search(flushed_blob_files_, file.blob_file_number);
-  });
-  return files;
-}
-
-bool ReclaimPass::Relocate(const std::vector<rocksdb::BlobMetaData>& files) {
-  BlobRelocation::Files paths;
-  for (const auto& file : files)
-    paths[file.blob_file_number] = file.blob_file_path + "/" + file.blob_file_name;
-  const auto is_chosen = [&](const auto& file) { return paths.contains(file.blob_file_number); };
-  std::string from;
-  while (NextStep()) {
-    if (std::ranges::none_of(files_.blob_files, is_chosen)) return true;
-    const std::vector<Table>& tables = files_.levels[last_level()].files;
-    const auto table = std::ranges::find_if(tables, [&](const Table& each) {
-      const uint64_t oldest = each.oldest_blob_file_number;
-      return each.largestkey >= from && oldest != 0 && oldest <= paths.rbegin()->first;
-    });
-    if (table == tables.end()) return false;
-    BlobRelocation relocation(paths, std::max(from, table->smallestkey));
-    if (!List(*table, &relocation)) return false;
-    if (!relocation.empty() && !CompactLastLevel(relocation)) return false;
-    db_.GetColumnFamilyMetaData(handle_, &files_);
-    BlobBytes left;
-    for (const auto& file : files_.blob_files) {
-      if (is_chosen(file)) left.Add(file);
-    }
-    owner_.OnRelocated(relocation.bytes(), left);
-    from = relocation.next();
-  }
-  return false;
-}
-
-bool ReclaimPass::List(const Table& table, BlobRelocation* relocation) {
-  const uint64_t bytes_max = std::clamp<uint64_t>(
-      kRelocatedPerTableByte * table.size, options_.blob_file_size, 4 * options_.blob_file_size);
-  while (relocation->next() <= table.largestkey && relocation->bytes() < bytes_max) {
-    if (database_.is_closing() || !relocation->ListMore(db_, handle_, table.largestkey).ok())
-      return false;
-    database_.pace().Rest();
-  }
-  return true;
-}
-
-// Other tables may hold its keys by now.
-bool ReclaimPass::CompactLastLevel(const BlobRelocation& relocation) {
-  while (NextStep()) {
-    std::vector<Table> tables = files_.levels[last_level()].files;
-    std::erase_if(tables, [&](const Table& table) {
-      return table.largestkey < relocation.from() || table.smallestkey > relocation.next();
-    });
-    if (tables.empty() || Compact(tables, last_level(), relocation.bytes())) return true;
   }
   return false;
 }

@@ -2,15 +2,19 @@
 
 #include <algorithm>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "disk/live_blobs.h"
+#include "disk/reclaim_pass.h"
 #include "rocks/index_deletions.h"
-#include "rocks/level_shape.h"
 #include "rocks/write_throttle.h"
 #include "rocksdb/perf_level.h"
+#include "store/keys.h"
+#include "system/log.h"
 
 namespace kindred {
 
@@ -23,6 +27,14 @@ constexpr uint64_t kDeadPerWrittenOfDeletion = 4;
 // After a pass that has failed, as for lack of room, it rests so many times as long as that took.
 constexpr int kRestOfFailedPass = 4;
 constexpr std::chrono::seconds kRestOfFailedPassMax(60);
+// Beside so many bytes of blobs for each of tables, a merge costs little.
+constexpr uint64_t kBlobsPerTableOfCheapMerge = 16;
+
+// A commit that has a portion makes the clients' writes in it wait for that many bytes.
+constexpr uint64_t kPortionBytes = 512u << 10;
+constexpr int kPortionsPerStep = 16;
+// A relocation rests so many times as long as it has worked, unless it is urgent.
+constexpr double kRestOfRelocation = 2, kRestWhileThrottled = 9;
 
 constexpr char kDeadBytesKey[] = "dead-bytes";
 constexpr uint8_t kDeadBytesFormat = 1;
@@ -32,9 +44,10 @@ uint64_t MinusOrZero(uint64_t bytes, uint64_t less) { return bytes - std::min(by
 
 }  // namespace
 
-Reclaimer::Reclaimer(Database& database, const RocksSettings& settings,
+Reclaimer::Reclaimer(Database& database, ValueLog* log, const RocksSettings& settings,
                      std::function<uint64_t()> free_bytes, RewriteAll rewrite)
     : database_(database),
+      log_(log),
       settings_(settings),
       free_bytes_(std::move(free_bytes)),
       rewrite_(std::move(rewrite)),
@@ -136,20 +149,33 @@ Reclaimer::Outcome Reclaimer::RunOnce(bool is_idle) {
 
 Reclaimer::Outcome Reclaimer::ReclaimIfDue() {
   Measure();
-  if (AwaitsDeletion() || database_.has_snapshots()) return Outcome::kNothingDue;
-  if (is_suspected_.exchange(false)) {
-    for (Values* each : {&records_, &bodies_}) {
-      each->owes_merge |= LevelShape::IsMostlyBlobs(each->bytes.tables, each->bytes.blobs,
-                                                    settings_.memtable_bytes);
+  if (const bool migrates = bytes_to_migrate() > 0; migrates != is_migrating_) {
+    is_migrating_ = migrates;
+    DropDebt();
+    if (migrates) {
+      Log(LogLevel::kNotice, "moving large values from {} bytes of blob files to the value log",
+          bytes_to_migrate());
+    } else {
+      Log(LogLevel::kNotice, "all large values are in the value log, and no blob file is left");
     }
+  }
+  if ((!is_migrating_ && AwaitsDeletion()) || database_.has_snapshots())
+    return Outcome::kNothingDue;
+  if (is_suspected_.exchange(false)) {
+    for (Values* each : {&records_, &bodies_})
+      each->owes_merge |= each->bytes.blobs > kBlobsPerTableOfCheapMerge * each->bytes.tables;
     // Index entries are deleted blindly, so no batch reports their bytes.
     if (HasManyDeletions(*database_.db(), database_.HandleOf(Column::kSearch)) &&
-        !ReclaimPass(database_, Column::kSearch, *this).MergeLevels())
+        !MergeLevels(Column::kSearch))
       return Outcome::kFailed;
   }
-  const auto need = [](const Values& each) { return std::pair(each.owes_merge, each.dead); };
+  const bool is_overdue = overdue_bytes_ > 0;
+  const auto need = [&](const Values& each) {
+    return std::tuple(each.owes_merge, each.migrates && !is_overdue, each.dead);
+  };
   Values& values = need(bodies_) > need(records_) ? bodies_ : records_;
-  const bool records_due = values.owes_merge || overdue_bytes_ > 0, hints_due = AreHintsDue();
+  const bool records_due = values.owes_merge || values.migrates || is_overdue;
+  const bool hints_due = AreHintsDue();
   if (!records_due && !hints_due) return Outcome::kNothingDue;
   const bool hints_done = !hints_due || ReclaimHints();
   const bool records_done = !records_due || ReclaimValues(values);
@@ -180,9 +206,14 @@ bool Reclaimer::AreHintsDue() const {
   return dead > policy.AllowedBytes();
 }
 
+bool Reclaimer::MergeLevels(Column column) {
+  return ReclaimPass(database_, column, std::bind_front(&Reclaimer::BeforeStep, this))
+      .MergeLevels();
+}
+
 bool Reclaimer::ReclaimHints() {
   const uint64_t reported = reported_hints_;
-  if (!ReclaimPass(database_, Column::kHints, *this).MergeLevels()) return false;
+  if (!MergeLevels(Column::kHints)) return false;
   merged_hints_ = reported;
   FreeLogs();
   return true;
@@ -190,31 +221,77 @@ bool Reclaimer::ReclaimHints() {
 
 bool Reclaimer::ReclaimValues(Values& values) {
   const uint64_t reported = values.reported;
-  ReclaimPass pass(database_, values.column, *this);
-  if (!pass.MergeLevels()) return false;
+  if (!MergeLevels(values.column)) return false;
   values.merged = reported;
   values.merged_garbage = values.bytes.garbage;
+  values.pending = 0;
   values.owes_merge = false;
   FreeLogs();
   Measure();
   const uint64_t elsewhere = records_.dead + bodies_.dead - values.dead;
   // Just below the limit the next merge would come too soon.
-  if (values.dead < elsewhere ||
-      values.merged_garbage + elsewhere <= policy_.AllowedBytes() / 4 * 3)
-    return true;
-  relocating_ = &values;
-  const std::vector<rocksdb::BlobMetaData> files = policy_.Choose(pass.MergedBlobFiles());
-  chosen_ = {};
-  for (const rocksdb::BlobMetaData& file : files) chosen_.Add(file);
-  const bool is_done = !files.empty() && pass.Relocate(files);
-  if (is_done) values.merged_garbage = MinusOrZero(values.merged_garbage, chosen_.garbage);
-  freed_bytes_ = pending_bytes_ = 0;
-  return is_done;
+  const bool has_garbage = values.dead >= elsewhere &&
+                           values.merged_garbage + elsewhere > policy_.AllowedBytes() / 4 * 3;
+  if (!has_garbage && (!values.migrates || overdue_bytes_ > 0)) return true;
+  // What a full disk keeps is only for freeing space. The logs take a part of it.
+  const uint64_t scratch_bytes =
+      has_garbage ? MinusOrZero(scratch_bytes_, LeastFreeBytes(settings_)) : policy_.room_bytes;
+  rocksdb::ColumnFamilyMetaData files;
+  database_.db()->GetColumnFamilyMetaData(database_.HandleOf(values.column), &files);
+  return Relocate(values, policy_.Choose(files.blob_files, scratch_bytes, values.migrates));
+}
+
+// False: it has achieved nothing, or is to stop. If room runs out, the next pass frees the logs,
+// and goes on with these files, which have the most garbage by then.
+bool Reclaimer::Relocate(Values& values, const std::vector<rocksdb::BlobMetaData>& files) {
+  if (files.empty()) return false;
+  uint64_t bytes = 0, garbage = 0, copied = 0, room = 0;
+  for (const rocksdb::BlobMetaData& file : files) {
+    bytes += file.total_blob_bytes;
+    garbage += file.garbage_blob_bytes;
+  }
+  LiveBlobs blobs(database_, values.column, files);
+  for (int portions = 0; !blobs.is_at_end() && !database_.is_closing(); ++portions) {
+    if (portions % kPortionsPerStep == 0) {
+      const std::optional<uint64_t> scratch_bytes = BeforeStep(/*waits=*/false);
+      if (!scratch_bytes.has_value()) return false;
+      room = *scratch_bytes / (database_.has_value_log() ? 1 : 2);  // for a log and a blob file
+    }
+    const Clock::time_point begun = Clock::now();
+    LiveBlobs::Portion portion = blobs.Next(std::min(kPortionBytes, settings_.memtable_bytes / 4));
+    if (portion.bytes > room) break;
+    room -= portion.bytes;
+    if (!portion.rewrites.empty() && !rewrite_(std::move(portion.rewrites))) return false;
+    copied += portion.blob_bytes;
+    relocated_bytes_ += portion.blob_bytes;
+    values.reported += portion.blob_bytes;
+    // The files go only at the end. They count as going bit by bit, or the rate of the writers
+    // would rise and fall with each pass.
+    values.pending = copied + static_cast<uint64_t>(Ramp(copied, 0, bytes - garbage) *
+                                                    static_cast<double>(garbage));
+    values.owes_merge = true;
+    RestAfter(Clock::now() - begun);
+  }
+  if (!blobs.error().ok() && !std::exchange(has_told_unreadable_, true)) {
+    Log(LogLevel::kWarning, "a blob file is kept, because a value in it cannot be read: {}",
+        blobs.error().ToString());
+  }
+  return !database_.is_closing() && copied > 0;
+}
+
+// If writers are throttled for another reason than its own debt, they pay for what it writes.
+void Reclaimer::RestAfter(Clock::duration work) {
+  if (!is_running_ || pressure_ > 0) return;
+  const double factor = database_.pace().is_throttled() ? kRestWhileThrottled : kRestOfRelocation;
+  const auto rest = std::chrono::duration_cast<Clock::duration>(work * factor *
+                                                                (1 - policy_.Urgency(debt_bytes_)));
+  Sleep(std::min<Clock::duration>(rest, kReclaimerLooksEvery));
 }
 
 // A log goes when no column needs it any more.
 void Reclaimer::FreeLogs() {
-  const Column busiest = database_.has_bodies() ? Column::kBodies : Column::kRecords;
+  const Column busiest =
+      database_.has_bodies() && !database_.has_value_log() ? Column::kBodies : Column::kRecords;
   for (size_t i = 0; i < kColumns; ++i) {
     const auto column = static_cast<Column>(i);
     if (policy_.is_idle || column != busiest) database_.TryFlush(column);
@@ -224,33 +301,53 @@ void Reclaimer::FreeLogs() {
 void Reclaimer::Measure() {
   for (Values* each : {&records_, &bodies_}) {
     each->bytes = ColumnBytes::Of(*database_.db(), database_.HandleOf(each->column));
-    // Most files of a relocation go only at its end. They count as going bit by bit, or the rate of
-    // the writers would rise and fall with each pass.
-    const uint64_t pending = each == relocating_ ? pending_bytes_ : 0;
-    const uint64_t freed = each == relocating_ ? freed_bytes_ : 0;
     const uint64_t estimate = each->merged_garbage + (each->reported - each->merged);
-    each->dead =
-        std::min(MinusOrZero(each->bytes.all(), pending),
-                 std::max(MinusOrZero(each->bytes.garbage, pending), MinusOrZero(estimate, freed)));
+    each->dead = std::min(each->bytes.all(), std::max(each->bytes.garbage, estimate));
   }
+  MeasureMigration();
   hints_ = ColumnBytes::Of(*database_.db(), database_.HandleOf(Column::kHints));
   scratch_bytes_kept_ =
       ScratchBytesKept(records_.bytes.tables + bodies_.bytes.tables,
                        records_.bytes.blobs + bodies_.bytes.blobs, settings_.memtable_bytes);
   const uint64_t free_bytes = free_bytes_();
-  policy_.room_bytes = MinusOrZero(free_bytes, FreeBytesNeeded());
-  policy_.scratch_bytes = MinusOrZero(free_bytes, BytesToOpen(database_.dir(), settings_));
+  const uint64_t kept_for_log = database_.has_value_log() ? 2 * log_->segment_bytes() : 0;
+  policy_.room_bytes = MinusOrZero(free_bytes, FreeBytesNeeded() + kept_for_log);
+  scratch_bytes_ = MinusOrZero(free_bytes, BytesToOpen(database_.dir(), settings_));
 
-  const uint64_t bytes = MinusOrZero(records_.bytes.all() + bodies_.bytes.all(), pending_bytes_);
-  const uint64_t dead = std::min(bytes, records_.dead + bodies_.dead);
-  policy_.live_bytes = bytes - dead;
-  policy_.dead_bytes = dead;
-  dead_bytes_ = dead + pending_bytes_ + DeadHintBytes();
+  const uint64_t all = records_.bytes.all() + bodies_.bytes.all();
+  const uint64_t dead = records_.dead + bodies_.dead, pending = records_.pending + bodies_.pending;
+  policy_.live_bytes = all - dead;
+  policy_.dead_bytes = MinusOrZero(dead, pending);
+  dead_bytes_ = dead + DeadHintBytes();
   overdue_bytes_ = policy_.OverdueBytes();
   if (is_running_) database_.PaceDeletions(policy_.TrashBytesMax());
-  // Only growth is debt, so a large deletion slows no writer down.
-  lowest_bytes_ = overdue_bytes_ == 0 ? bytes : std::min(lowest_bytes_, bytes);
-  debt_bytes_ = std::min<uint64_t>(overdue_bytes_, bytes - lowest_bytes_);
+  // Only growth is debt, so a large deletion slows no writer down. What replaces an old body makes
+  // the value log grow.
+  const uint64_t bytes = all + (is_migrating_ ? log_->Look().live_bytes : 0);
+  if (pending == 0)  // or its files may be gone already
+    lowest_bytes_ = overdue_bytes_ == 0 ? bytes : std::min(lowest_bytes_, bytes);
+  const uint64_t grown = MinusOrZero(MinusOrZero(bytes, pending), lowest_bytes_);
+  debt_bytes_ = std::min<uint64_t>(overdue_bytes_, grown);
+}
+
+void Reclaimer::MeasureMigration() {
+  rocksdb::DB& db = *database_.db();
+  const auto has_entries = [&](const std::string& property) {
+    return database_.has_bodies() &&
+           IntProperty(db, database_.HandleOf(Column::kBodies), property) > 0;
+  };
+  const bool has_unflushed = has_entries(rocksdb::DB::Properties::kNumEntriesActiveMemTable) ||
+                             has_entries(rocksdb::DB::Properties::kNumEntriesImmMemTables);
+  const uint64_t bodies = bodies_.bytes.all() - (has_unflushed ? 0 : bodies_.bytes.memtables);
+  old_bytes_ = bodies + records_.bytes.blobs;
+  bodies_.migrates = database_.has_value_log() && bodies > 0;
+  // Large records of format 5 first become bodies (maintenance/splitter.h), or they would all go
+  // into tables.
+  std::string position;
+  records_.migrates =
+      database_.has_value_log() && records_.bytes.blobs > 0 &&
+      db.Get({}, database_.HandleOf(Column::kMeta), kSplitPositionKey, &position).ok() &&
+      position.empty();
 }
 
 // It would not help to slow writers down.
@@ -267,20 +364,12 @@ std::optional<uint64_t> Reclaimer::BeforeStep(bool waits) {
     if (!database_.has_snapshots()) {
       pressure_ = policy_.Pressure(debt_bytes_);
       database_.pace().set_urgency(policy_.Urgency(debt_bytes_), waits);
-      return policy_.scratch_bytes;
+      return scratch_bytes_;
     }
     DropDebt();
     rest = kReclaimerLooksEvery;
   }
   return std::nullopt;
-}
-
-void Reclaimer::OnRelocated(uint64_t bytes, const BlobBytes& left) {
-  relocated_bytes_ += bytes;
-  const auto garbage_to_go = static_cast<uint64_t>(Ramp(left.live, 0, chosen_.live) *
-                                                   static_cast<double>(chosen_.garbage));
-  freed_bytes_ = chosen_.garbage - garbage_to_go;
-  pending_bytes_ = MinusOrZero(left.garbage, garbage_to_go);
 }
 
 }  // namespace kindred

@@ -1,13 +1,19 @@
-// Gives the space of dead records and hints back to the file system.
+// Gives the space of dead entries in RocksDB back to the file system, and empties the blob files of
+// earlier formats. The value log has a reclaimer of its own.
 //
 // RocksDB learns that a value is dead only when a compaction meets it together with what replaces
 // it. On an idle node that never happens, and a few megabytes of deletions can stand for hundreds
 // of gigabytes. So batches report what they make dead. When that is more than
-// rocks/garbage_policy.h allows, a pass (disk/reclaim_pass.h) merges the levels, and then rewrites
-// the blob files with the most garbage. Reports are estimates: each merge replaces them by
-// RocksDB's own count. Until then their sums are stored, so that a restart does not forget them:
+// rocks/garbage_policy.h allows, a pass (disk/reclaim_pass.h) merges the levels. Reports are
+// estimates: each merge replaces them by RocksDB's own count. Until then their sums are stored, so
+// that a restart does not forget them:
 //
 //   meta  dead-bytes -> u8(1) records:u64 bodies:u64
+//
+// After the merge, a pass has the live values of some blob files written again (disk/live_blobs.h),
+// and the next merge deletes those files. Before format 7 it takes the files with the most garbage.
+// In format 7 the values go to the value log, and passes go on until no blob file is left. That is
+// the *migration*. It has no state of its own, so a crash loses at most one merge.
 //
 // It pauses while the store has a snapshot, which would keep the old values anyway. With enough
 // room it also waits for the end of a large deletion, or it would copy what is about to die.
@@ -23,22 +29,24 @@
 #include <functional>
 #include <optional>
 #include <thread>
+#include <vector>
 
 #include "base/mutex.h"
 #include "disk/database.h"
-#include "disk/reclaim_pass.h"
 #include "disk/rewrite.h"
 #include "rocks/garbage_policy.h"
 #include "rocks/properties.h"
 #include "store/batch.h"
+#include "vlog/value_log.h"
 
 namespace kindred {
 
-class Reclaimer final : private ReclaimPass::Owner {
+class Reclaimer {
  public:
-  // `database` outlives it. `free_bytes` measures its disk.
-  Reclaimer(Database& database, const RocksSettings& settings, std::function<uint64_t()> free_bytes,
-            RewriteAll rewrite = {});
+  // `database` and `log` outlive it; without a value log that may be null. `free_bytes` measures
+  // the disk.
+  Reclaimer(Database& database, ValueLog* log, const RocksSettings& settings,
+            std::function<uint64_t()> free_bytes, RewriteAll rewrite);
   ~Reclaimer() { Stop(); }
 
   void Start();
@@ -63,6 +71,8 @@ class Reclaimer final : private ReclaimPass::Owner {
   // The dead bytes beyond those that are allowed.
   uint64_t overdue_bytes() const { return overdue_bytes_; }
   uint64_t relocated_bytes() const { return relocated_bytes_; }
+  // Of the files that the migration has yet to delete. 0 before format 7.
+  uint64_t bytes_to_migrate() const { return database_.has_value_log() ? old_bytes_.load() : 0; }
   // As rocks/write_throttle.h takes it.
   double pressure() const { return pressure_; }
 
@@ -79,7 +89,9 @@ class Reclaimer final : private ReclaimPass::Owner {
     ColumnBytes bytes = {};
     uint64_t dead = 0;
     uint64_t merged_garbage = 0;  // what the last pass has left
+    uint64_t pending = 0;         // of the dead bytes, those that go with the next merge
     bool owes_merge = false;      // whatever was reported
+    bool migrates = false;
   };
 
   void LoadSums();
@@ -89,15 +101,19 @@ class Reclaimer final : private ReclaimPass::Owner {
   bool AwaitsDeletion();
   uint64_t DeadHintBytes() const;
   bool AreHintsDue() const;
+  bool MergeLevels(Column column);
   bool ReclaimValues(Values& values);
   bool ReclaimHints();
+  bool Relocate(Values& values, const std::vector<rocksdb::BlobMetaData>& files);
+  void RestAfter(Clock::duration work);
   void FreeLogs();
   void Measure();
+  void MeasureMigration();
   void DropDebt();
-  std::optional<uint64_t> BeforeStep(bool waits) override;
-  void OnRelocated(uint64_t bytes, const BlobBytes& left) override;
+  std::optional<uint64_t> BeforeStep(bool waits);
 
   Database& database_;
+  ValueLog* const log_;
   const RocksSettings settings_;
   const std::function<uint64_t()> free_bytes_;
   const RewriteAll rewrite_;
@@ -106,6 +122,7 @@ class Reclaimer final : private ReclaimPass::Owner {
   // Since the start; they only grow.
   std::atomic<uint64_t> reported_hints_{0}, relocated_bytes_{0};
   std::atomic<uint64_t> dead_bytes_{0}, overdue_bytes_{0}, scratch_bytes_kept_{0};
+  std::atomic<uint64_t> old_bytes_{0};  // of blob files, and all else of the column `bodies`
   std::atomic<double> pressure_{0};
   std::atomic<bool> is_suspected_{true};  // as the last process may have suspected it
 
@@ -117,11 +134,10 @@ class Reclaimer final : private ReclaimPass::Owner {
   GarbagePolicy policy_;
   bool is_running_ = false;
   ColumnBytes hints_;
-  uint64_t merged_hints_ = 0;  // of the reported bytes
-  const Values* relocating_ = nullptr;
-  BlobBytes chosen_;            // the files of the relocation that runs, as they were at its start
-  uint64_t freed_bytes_ = 0;    // of their garbage, in proportion to what was copied
-  uint64_t pending_bytes_ = 0;  // of those files, which count as freed but are still there
+  uint64_t merged_hints_ = 0;   // of the reported bytes
+  uint64_t scratch_bytes_ = 0;  // that a pass may write
+  bool is_migrating_ = false;   // as the log has been told
+  bool has_told_unreadable_ = false;
   uint64_t lowest_bytes_ = UINT64_MAX;  // of the records, since a pass has been due
   uint64_t debt_bytes_ = 0;
   bool is_shrinking_ = false;  // far more has died than was written, up to these two counts

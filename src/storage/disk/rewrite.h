@@ -1,4 +1,4 @@
-// A value that is taken out of a blob file, by writing it again (disk/reclaim_pass.h).
+// A value that is taken out of a blob file, by writing it again (disk/live_blobs.h).
 #ifndef KINDRED_DISK_REWRITE_H_
 #define KINDRED_DISK_REWRITE_H_
 

@@ -210,7 +210,7 @@ RocksStore::RocksStore(std::unique_ptr<Database> database, const RocksSettings& 
       lacks_segment_(MissingSegment(logs.segments.summary(), segments) != 0),
       stored_keys_(*database_, settings.memtable_bytes / 2),
       reclaimer_(
-          *database_, settings, [this] { return FreeDiskBytes(dir()); },
+          *database_, &value_log_, settings, [this] { return FreeDiskBytes(dir()); },
           [this](std::vector<Rewrite> all) { return commit_thread_->WriteAgain(std::move(all)); }),
       counts_at_open_(logs.counts.summary()),
       digests_at_open_(logs.digests.summary().Known()),

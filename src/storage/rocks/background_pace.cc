@@ -2,9 +2,6 @@
 
 #include <string>
 #include <thread>
-#include <utility>
-
-#include "rocks/blob_relocation.h"
 
 namespace kindred {
 
@@ -13,10 +10,6 @@ namespace {
 // Looking at the time costs as much as a key or two.
 constexpr uint32_t kKeysBetweenLooks = 16;
 constexpr auto kAskEvery = std::chrono::milliseconds(10);
-constexpr size_t kLargeValueBytes = 2048;
-// After so many bytes of those a job waits for commits. The longest wait makes 25 MiB/s.
-constexpr uint64_t kBytesBetweenWaits = 256u << 10;
-constexpr int kWaitMsMax = 10;
 
 }  // namespace
 
@@ -25,27 +18,20 @@ class PacedJob : public rocksdb::CompactionFilter {
  public:
   PacedJob(BackgroundPace& pace, const Context& context)
       : pace_(pace),
-        is_flush_(context.reason == rocksdb::TableFileCreationReason::kFlush),
         reclaims_(context.is_manual_compaction),
         begun_(std::chrono::steady_clock::now()),
         asked_(begun_) {}
 
-  Decision FilterV2(int, const rocksdb::Slice&, ValueType, const rocksdb::Slice& value,
-                    std::string* new_value, std::string*) const override {
+  Decision FilterV2(int, const rocksdb::Slice&, ValueType, const rocksdb::Slice&, std::string*,
+                    std::string*) const override {
     Step();
-    if (value.size() >= kLargeValueBytes && (is_flush_ || relocates_)) AwaitCommits(value.size());
-    if (!std::exchange(relocates_, false)) return Decision::kKeep;
-    new_value->assign(value.data(), value.size());
-    return Decision::kChangeValue;
+    return Decision::kKeep;
   }
 
-  // After kUndetermined, RocksDB fetches the value from its blob file and shows it to FilterV2.
-  Decision FilterBlobByKey(int, const rocksdb::Slice& key, std::string*,
-                           std::string*) const override {
+  // Without this, RocksDB would fetch the value from its blob file to show it to FilterV2.
+  Decision FilterBlobByKey(int, const rocksdb::Slice&, std::string*, std::string*) const override {
     Step();
-    relocates_ = relocation_ != nullptr && relocation_->Moves(key.ToStringView());
-    if (relocates_) relocation_->ReadAhead(key.ToStringView());
-    return relocates_ ? Decision::kUndetermined : Decision::kKeep;
+    return Decision::kKeep;
   }
 
   const char* Name() const override { return "kindred.PacedJob"; }
@@ -64,30 +50,8 @@ class PacedJob : public rocksdb::CompactionFilter {
     begun_ = std::chrono::steady_clock::now();
   }
 
-  void AwaitCommits(size_t value_bytes) const {
-    unpaid_bytes_ += value_bytes;
-    if (unpaid_bytes_ < kBytesBetweenWaits) return;
-    const auto owed = static_cast<double>(std::exchange(unpaid_bytes_, 0));
-    const double factor = pace_.BytesPerCommitted(!is_flush_);
-    const auto is_ahead = [&] {
-      const double earned = factor * static_cast<double>(pace_.committed_ - committed_);
-      return earned > 0 && earned < owed;
-    };
-    for (int ms = 0; ms < kWaitMsMax && is_ahead(); ++ms)
-      std::this_thread::sleep_for(std::chrono::milliseconds(1));
-    // What a large commit has paid in advance is kept.
-    const uint64_t committed = pace_.committed_;
-    committed_ = factor > 0 ? std::min(committed, committed_ + static_cast<uint64_t>(owed / factor))
-                            : committed;
-  }
-
   BackgroundPace& pace_;
-  const bool is_flush_;
   const bool reclaims_;
-  mutable uint64_t unpaid_bytes_ = 0;
-  mutable uint64_t committed_ = pace_.committed_;
-  BlobRelocation* const relocation_ = BlobRelocation::Current();
-  mutable bool relocates_ = false;
   mutable uint32_t keys_ = 0;
   mutable bool behind_ = false;
   mutable BackgroundPace::TimePoint begun_;
@@ -114,13 +78,6 @@ bool BackgroundPace::IsBehind() const {
   return number(rocksdb::DB::Properties::kEstimatePendingCompactionBytes) > pending_bytes_max_ ||
          number(rocksdb::DB::Properties::kActualDelayedWriteRate) != 0 ||
          number(rocksdb::DB::Properties::kIsWriteStopped) != 0;
-}
-
-// A flush ends when the next memtable is half full.
-double BackgroundPace::BytesPerCommitted(bool relocates) const {
-  const double urgency = urgency_;
-  if (db_.load(std::memory_order_acquire) == nullptr || is_throttled_ || urgency >= 1) return 0;
-  return relocates ? 2 / (1 - urgency) : 2;
 }
 
 std::chrono::duration<double> BackgroundPace::WorkAt(double urgency) {

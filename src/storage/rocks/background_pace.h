@@ -12,12 +12,8 @@
 // smaller memtables (7 to 65 ms). The kernel's SCHED_IDLE does as much, but whatever else runs on
 // the machine could then starve a flush.
 //
-// Large values cost the disk more than the cores, and a burst of them holds up the log's syncs. So
-// while clients write, a job writes large values only a few times as fast as they do.
-//
 // RocksDB offers no place to rest in but its filter of keys, so that is what this is: a filter that
-// keeps every key, and also serves rocks/blob_relocation.h. The log's recovery at the start does
-// not pass through it.
+// keeps every key. The log's recovery at the start does not pass through it.
 //
 // Threads: any. `Watch(nullptr)` comes before the database is closed.
 
@@ -59,6 +55,7 @@ class BackgroundPace : public rocksdb::CompactionFilterFactory {
   static std::chrono::duration<double> WorkAt(double urgency);
   // While writers are slowed down there are no rests.
   void set_throttled(bool is_throttled) { is_throttled_ = is_throttled; }
+  bool is_throttled() const { return is_throttled_; }
   // Whether so much is to be compacted that writes will be slowed down before long, or they are.
   // Waiting memtables are left to set_throttled, which goes by each column: a full log has several
   // columns flushed at once, although none is behind.
@@ -78,9 +75,6 @@ class BackgroundPace : public rocksdb::CompactionFilterFactory {
 
  private:
   friend class PacedJob;
-
-  // How many bytes of large values a job may write for each that is committed; 0: any number.
-  double BytesPerCommitted(bool relocates) const;
 
   std::atomic<uint64_t> pending_bytes_max_;
   std::atomic<rocksdb::DB*> db_{nullptr};

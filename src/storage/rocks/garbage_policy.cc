@@ -32,8 +32,9 @@ uint64_t GarbagePolicy::TrashBytesMax() const {
   return room_bytes > 2 * bytes ? bytes : 0;
 }
 
-std::vector<rocksdb::BlobMetaData> GarbagePolicy::Choose(
-    std::vector<rocksdb::BlobMetaData> files) const {
+std::vector<rocksdb::BlobMetaData> GarbagePolicy::Choose(std::vector<rocksdb::BlobMetaData> files,
+                                                         uint64_t scratch_bytes,
+                                                         bool migrates) const {
   uint64_t bytes = 0, garbage = 0;
   for (const rocksdb::BlobMetaData& file : files) {
     bytes += file.total_blob_bytes;
@@ -47,7 +48,7 @@ std::vector<rocksdb::BlobMetaData> GarbagePolicy::Choose(
   std::vector<rocksdb::BlobMetaData> chosen;
   uint64_t copied = 0;
   for (rocksdb::BlobMetaData& file : files) {
-    if (GarbageShare(file) <= share_min) break;
+    if (!migrates && GarbageShare(file) <= share_min) break;
     const uint64_t live = file.total_blob_bytes - file.garbage_blob_bytes;
     if (copied + live > (chosen.empty() ? scratch_bytes : copied_max)) continue;
     copied += live;

@@ -21,8 +21,10 @@ struct GarbagePolicy {
   // Of obsolete files that may wait to be deleted: those of one pass, and logs. None without room.
   uint64_t TrashBytesMax() const;
 
-  // The files that free the most for each byte that is copied, as many as one pass takes.
-  std::vector<rocksdb::BlobMetaData> Choose(std::vector<rocksdb::BlobMetaData> files) const;
+  // The files that free the most for each byte that is copied, as many as one pass takes. It may
+  // write `scratch_bytes`. Files with little garbage are left alone, unless it `migrates`.
+  std::vector<rocksdb::BlobMetaData> Choose(std::vector<rocksdb::BlobMetaData> files,
+                                            uint64_t scratch_bytes, bool migrates) const;
 
   // `debt_bytes`: how much the store has grown while a pass was due. Both go from 0 to 1. First
   // background work rests less (rocks/background_pace.h), then writers slow down
@@ -33,9 +35,8 @@ struct GarbagePolicy {
   uint64_t memtable_bytes = 0;
   uint64_t live_bytes = 0;
   uint64_t dead_bytes = 0;
-  uint64_t room_bytes = 0;     // that clients may still write
-  uint64_t scratch_bytes = 0;  // that a pass may write
-  bool is_idle = false;        // nothing has died lately
+  uint64_t room_bytes = 0;  // that clients may still write
+  bool is_idle = false;     // nothing has died lately
 };
 
 // What a full disk keeps free for a pass: one blob file and the tables of one compaction.

@@ -30,17 +30,7 @@ LevelShape Tight(uint64_t memtable_bytes) {
 
 }  // namespace
 
-LevelShape LevelShape::ForBlobs(uint64_t memtable_bytes) {
-  return {.memtable_bytes = memtable_bytes,
-          .first_level_bytes = memtable_bytes / 16,
-          .level_factor = 10,
-          .file_bytes = memtable_bytes / 32,
-          .file_factor = 2,
-          .is_for_blobs = true};
-}
-
-LevelShape LevelShape::For(uint64_t data_bytes, uint64_t memtable_bytes, uint64_t blob_bytes) {
-  if (IsMostlyBlobs(data_bytes, blob_bytes, memtable_bytes)) return ForBlobs(memtable_bytes);
+LevelShape LevelShape::For(uint64_t data_bytes, uint64_t memtable_bytes) {
   // With smaller memtables roomy levels are small enough sooner.
   const uint64_t until_bytes = std::min(kTightUntilBytes, 64 * memtable_bytes);
   const bool is_tight = data_bytes >= kTightFromBytes && data_bytes < until_bytes;

@@ -8,9 +8,6 @@
 // would be as much as the data, so there they are *tight*, and their files small: a compaction
 // needs room for all that it reads once more. docs/operate/capacity.md has what that brings and
 // costs.
-//
-// Where nearly all data is in blob files, a flush makes a table of a few hundred kilobytes. A first
-// level of the usual size would be rewritten for every four of those, so it is small then, too.
 
 #include <cstdint>
 #include <string>
@@ -22,12 +19,8 @@ struct LevelShape {
   static constexpr uint64_t kTightFromBytes = uint64_t{192} << 20;
   static constexpr uint64_t kTightUntilBytes = uint64_t{4} << 30;
 
-  // For so much data in tables and in blob files, and memtables that may have this size.
-  static LevelShape For(uint64_t data_bytes, uint64_t memtable_bytes, uint64_t blob_bytes = 0);
-  static LevelShape ForBlobs(uint64_t memtable_bytes);
-  static bool IsMostlyBlobs(uint64_t table_bytes, uint64_t blob_bytes, uint64_t memtable_bytes) {
-    return blob_bytes > 16 * table_bytes + 2 * memtable_bytes;
-  }
+  // For so much data in tables, and memtables that may have this size.
+  static LevelShape For(uint64_t data_bytes, uint64_t memtable_bytes);
 
   // As rocksdb::DB::SetOptions takes them.
   std::unordered_map<std::string, std::string> AsOptions() const;
@@ -38,7 +31,6 @@ struct LevelShape {
   int level_factor = 0;
   uint64_t file_bytes = 0;  // in the first level
   int file_factor = 0;
-  bool is_for_blobs = false;
 };
 
 }  // namespace kindred

@@ -481,10 +481,6 @@ std::shared_ptr<rocksdb::MemTableRepFactory> NewRingMemtableFactory() {
   return std::make_shared<RingMemtableFactory>(kBuckets);
 }
 
-std::shared_ptr<rocksdb::MemTableRepFactory> NewCoarseRingMemtableFactory() {
-  return std::make_shared<RingMemtableFactory>(kSlots / 2);
-}
-
 std::shared_ptr<rocksdb::MemTableRepFactory> NewSkipListMemtableFactory() {
   return std::make_shared<RingMemtableFactory>(1);
 }

@@ -23,8 +23,6 @@
 namespace kindred {
 
 std::shared_ptr<rocksdb::MemTableRepFactory> NewRingMemtableFactory();
-// With fewer buckets, for entries of a kilobyte and more.
-std::shared_ptr<rocksdb::MemTableRepFactory> NewCoarseRingMemtableFactory();
 // The same table with one bucket, for keys that do not begin with a hash. Debian builds RocksDB
 // with assertions, and then its own skip list checks all levels for each insert.
 std::shared_ptr<rocksdb::MemTableRepFactory> NewSkipListMemtableFactory();

@@ -101,26 +101,12 @@ rocksdb::ColumnFamilyOptions MakeRecordsOptions(const RocksSettings& settings,
   return options;
 }
 
-void SetShape(const LevelShape& shape, rocksdb::ColumnFamilyOptions* options) {
-  options->write_buffer_size = shape.memtable_bytes;
-  options->max_bytes_for_level_base = shape.first_level_bytes;
-  options->max_bytes_for_level_multiplier = shape.level_factor;
-  options->target_file_size_base = shape.file_bytes;
-  options->target_file_size_multiplier = shape.file_factor;
-}
-
-// Its tables hold only references to blobs.
-void TuneForBodies(const RocksSettings& settings, rocksdb::ColumnFamilyOptions* options) {
-  SetShape(LevelShape::ForBlobs(settings.memtable_bytes), options);
-  if (settings.memtable_bytes >= kRingMemtableBytesMin)
-    options->memtable_factory = NewCoarseRingMemtableFactory();
+// It takes writes only before format 7. Its tables hold only references to blobs.
+void TuneForBodies(rocksdb::ColumnFamilyOptions* options) {
+  options->memtable_factory = NewSkipListMemtableFactory();  // a ring takes 3 MiB even if empty
   options->min_blob_size = 0;
-  options->optimize_filters_for_hits = true;  // a header has told that the body is there
   options->blob_cache = nullptr;  // the record cache has them, and they would displace the headers
-  options->memtable_whole_key_filtering = true;
-  options->memtable_prefix_bloom_size_ratio = 0.001;
   options->sample_for_compression = 0;
-  options->compression = options->bottommost_compression = rocksdb::kNoCompression;
 }
 
 // Its entries are rewritten often, and are mostly hashes and times.
@@ -179,7 +165,12 @@ void SetUpLog(const RocksSettings& settings, rocksdb::DBOptions* options) {
 }  // namespace
 
 void SetMemtableBytes(size_t bytes, rocksdb::ColumnFamilyOptions* options) {
-  SetShape(LevelShape::For(0, bytes), options);
+  const LevelShape shape = LevelShape::For(0, bytes);
+  options->write_buffer_size = shape.memtable_bytes;
+  options->max_bytes_for_level_base = shape.first_level_bytes;
+  options->max_bytes_for_level_multiplier = shape.level_factor;
+  options->target_file_size_base = shape.file_bytes;
+  options->target_file_size_multiplier = shape.file_factor;
 }
 
 std::unordered_map<std::string, std::string> LastLevelCompression(bool dense) {
@@ -229,7 +220,7 @@ std::vector<rocksdb::ColumnFamilyDescriptor> MakeColumnFamilies(
   }
   TuneForExpiry(&families[static_cast<size_t>(Column::kExpiry)].options, cache);
   TuneForSearch(&families[static_cast<size_t>(Column::kSearch)].options);
-  TuneForBodies(settings, &families[static_cast<size_t>(Column::kBodies)].options);
+  TuneForBodies(&families[static_cast<size_t>(Column::kBodies)].options);
   return families;
 }
 

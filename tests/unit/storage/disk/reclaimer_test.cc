@@ -2,20 +2,25 @@
 // themselves, and flush each memtable before the next is begun.
 #include "disk/reclaimer.h"
 
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cstring>
 #include <filesystem>
+#include <fstream>
 #include <functional>
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "base/edits.h"
 #include "base/hash.h"
 #include "base/random.h"
+#include "disk/live_blobs.h"
+#include "store/header.h"
 #include "store/keys.h"
 #include "store/patch.h"
 #include "tests/fixtures/store_fixture.h"
@@ -52,12 +57,33 @@ class ReclaimerTest : public testing::TestWithParam<Column> {
     if (column_ == Column::kBodies) {
       ASSERT_TRUE(database_->RaiseFormat(kFormatOfHeaders).ok());
     }
-    reclaimer_ = std::make_unique<Reclaimer>(*database_, settings_, [this] {
+    const auto free_bytes = [this] {
       if (on_step_) on_step_();
       const uint64_t kept = Kept();
       peak_ = std::max(peak_, kept);
       return disk_bytes_ - std::min(disk_bytes_, kept);
-    });
+    };
+    reclaimer_ = std::make_unique<Reclaimer>(*database_, nullptr, settings_, free_bytes,
+                                             std::bind_front(&ReclaimerTest::WriteAgain, this));
+  }
+
+  // Stands for the commit thread. No key changes between the reading and this.
+  bool WriteAgain(const std::vector<Rewrite>& rewrites) {
+    for (const Rewrite& each : rewrites) {
+      EXPECT_EQ(each.column, column_);
+      EXPECT_TRUE(each.stored == (column_ == Column::kBodies ? MakeHeader("") : each.value));
+      EXPECT_TRUE(db().Put({}, column(), each.key, each.value).ok());
+      FlushIfDue(each.value.size());
+    }
+    return true;
+  }
+
+  bool FlushIfDue(uint64_t written) {
+    unflushed_ += written;
+    if (unflushed_ < kMemtable / 2) return false;
+    unflushed_ = 0;
+    EXPECT_TRUE(db().Flush({}, column()).ok());
+    return true;
   }
 
   static std::string Key(uint64_t number) {
@@ -89,13 +115,14 @@ class ReclaimerTest : public testing::TestWithParam<Column> {
     rocksdb::WriteBatch batch;
     const std::string key = Key(number);
     ASSERT_TRUE((bytes == 0 ? batch.Delete(column(), key) : batch.Put(column(), key, value)).ok());
+    if (column_ == Column::kBodies) {
+      rocksdb::ColumnFamilyHandle* const records = database_->HandleOf(Column::kRecords);
+      ASSERT_TRUE(
+          (bytes == 0 ? batch.Delete(records, key) : batch.Put(records, key, MakeHeader(""))).ok());
+    }
     ASSERT_TRUE(database_->Write({}, &batch).ok());
     reclaimer_->Report(dead);
-    unflushed_ += bytes;
-    if (unflushed_ < kMemtable / 2) return;
-    unflushed_ = 0;
-    ASSERT_TRUE(db().Flush({}, column()).ok());
-    if (!on_step_) Reclaim(/*is_idle=*/false);
+    if (FlushIfDue(bytes) && !on_step_) Reclaim(/*is_idle=*/false);
   }
 
   void Load(uint64_t keys = kKeys, size_t bytes = kValue) {
@@ -296,7 +323,24 @@ TEST_P(ReclaimerTest, ChangesDuringAPassAreKept) {
   };
   EXPECT_EQ(reclaimer_->RunOnce(true), Outcome::kDone);
   EXPECT_GT(reclaimer_->relocated_bytes(), 0u);
+  on_step_ = nullptr;
+  Reclaim();
   ExpectAllValues();
+}
+
+TEST_P(ReclaimerTest, AKeyThatGetsAPlaceInTheValueLogAfterItsListingIsLeftAlone) {
+  Load(3);
+  ASSERT_TRUE(db().Flush({}, column()).ok());
+  rocksdb::ColumnFamilyMetaData files;
+  db().GetColumnFamilyMetaData(column(), &files);
+  LiveBlobs blobs(*database_, column_, files.blob_files);
+  EXPECT_EQ(blobs.Next(1).rewrites.size(), 1u);
+  for (uint64_t number = 0; number < 3; ++number)
+    ASSERT_TRUE(
+        db().Put({}, database_->HandleOf(Column::kRecords), Key(number), MakeHeader("") + "place")
+            .ok());
+  EXPECT_TRUE(blobs.Next(kData).rewrites.empty());
+  EXPECT_TRUE(blobs.is_at_end());
 }
 
 TEST_P(ReclaimerTest, APassThatIsCutShortIsMadeUpFor) {
@@ -338,16 +382,17 @@ TEST_P(ReclaimerTest, NoDeletedBlobFileStaysOpen) {
   }
 }
 
-TEST_P(ReclaimerTest, NeighbouringBlobsAreReadTogether) {
+TEST_P(ReclaimerTest, ADamagedValueKeepsOnlyItsOwnFile) {
   Load(kKeys / 4);
-  ASSERT_TRUE(db().Flush({}, column()).ok());
-  BlobRelocation::Files files;
-  for (const uint64_t number : BlobFiles()) files[number] = "";
-  BlobRelocation relocation(files, "");
-  const std::string last = "\xff";
-  while (relocation.next() <= last) ASSERT_TRUE(relocation.ListMore(db(), column(), last).ok());
-  EXPECT_GT(relocation.bytes(), kData / 4);
-  EXPECT_EQ(relocation.reads(), files.size());
+  DeleteEvery(2);
+  ASSERT_TRUE(db().CompactRange({}, column(), nullptr, nullptr).ok());
+  const uint64_t damaged = *BlobFiles().begin();
+  std::fstream(fmt::format("{}/{:06}.blob", directory_.path(), damaged)).seekp(kValue)
+      << Noise(8 * kValue);
+  for (int passes = 0; passes < 10; ++passes) reclaimer_->RunOnce(true);
+  EXPECT_TRUE(BlobFiles().contains(damaged));
+  EXPECT_LT(Kept(), 1.4 * kData / 8);
+  EXPECT_TRUE(database_->failure().ok());
 }
 
 TEST_P(ReclaimerTest, PressureReachesItsTopBeforeRocksDbStalls) {

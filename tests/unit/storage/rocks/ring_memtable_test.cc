@@ -168,8 +168,7 @@ TEST_P(RingMemtableTest, OrdersKeysWhoseLengthTakesOneByteOrTwo) {
 }
 
 INSTANTIATE_TEST_SUITE_P(BucketCounts, RingMemtableTest,
-                         testing::Values(NewRingMemtableFactory, NewCoarseRingMemtableFactory,
-                                         NewSkipListMemtableFactory));
+                         testing::Values(NewRingMemtableFactory, NewSkipListMemtableFactory));
 
 }  // namespace
 }  // namespace kindred

@@ -15,7 +15,6 @@ TEST(RocksOptions, TheFirstLevelIsAsLargeAsWhatItIsWrittenAnewWith) {
     settings.memtable_bytes = memtable_bytes;
     const auto pace = std::make_shared<BackgroundPace>(memtable_bytes);
     for (const rocksdb::ColumnFamilyDescriptor& family : MakeColumnFamilies(settings, pace)) {
-      if (family.name == "bodies") continue;  // whose flushes go to blob files
       const uint64_t gathers =
           family.options.level0_file_num_compaction_trigger * family.options.write_buffer_size;
       EXPECT_EQ(family.options.max_bytes_for_level_base, gathers) << family.name;
