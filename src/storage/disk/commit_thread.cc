@@ -232,7 +232,7 @@ bool CommitThread::CommitOnce() {
     return true;
   }
   if (!RaiseFormatFor(commit)) return false;
-  // A change of the policy syncs, so that unsynced_ never lacks a commit between two that it has.
+  // A change of the policy syncs, so that the new one holds for earlier commits too.
   const AppendFsync before = std::exchange(fsync_, wanted_fsync_.load());
   bool sync = fsync_ == AppendFsync::kAlways || fsync_ != before || ChangesMeta(commit);
   const std::optional<Placed> placed = Prepare(commit, &sync);
@@ -404,10 +404,12 @@ rocksdb::Status CommitThread::WriteBodies(bool sync) {
 bool CommitThread::WriteBatchToDisk(bool sync) {
   rocksdb::WriteOptions options;
   options.sync = sync;
+  is_writing_ = true;
   const bool done = TryUntilDone([&] {
     const rocksdb::Status status = WriteBodies(sync);
     return status.ok() ? database_.Write(options, &batch_) : status;
   });
+  is_writing_ = false;
   if (done) NoteWritten(sync);
   return done;
 }
@@ -451,10 +453,10 @@ void CommitThread::NoteWritten(bool sync) {
     unsynced_.clear();
     unsynced_bytes_ = 0;
     sync_due_ = TimePoint::max();
-  } else if (fsync_ == AppendFsync::kEverysec) {
+  } else {
     unsynced_bytes_ += batch_.GetDataSize();
     unsynced_.push_back(std::exchange(batch_, rocksdb::WriteBatch()));
-    if (sync_due_ == TimePoint::max()) sync_due_ = Clock::now() + kSyncEvery;
+    if (fsync_ == AppendFsync::kEverysec && sync_due_ == TimePoint::max()) sync_due_ = Clock::now() + kSyncEvery;
     if (unsynced_bytes_ > kUnsyncedBytesMax) sync_due_ = Clock::now();
   }
 }
@@ -489,11 +491,13 @@ rocksdb::Status CommitThread::Mend() {
 }
 
 // Into the new log, as the pages of the old one may be gone. As one commit, since each alone would
-// bring back what later ones have replaced.
+// bring back what later ones have replaced. That includes the commit that has failed, which the
+// database may have all the same.
 rocksdb::Status CommitThread::WriteUnsynced() {
   rocksdb::WriteOptions options;
   options.sync = true;
   rocksdb::WriteBatch all = Join(unsynced_);
+  if (is_writing_ && !unsynced_.empty()) all = Join({all, batch_});
   rocksdb::Status status;
   if (!unsynced_.empty()) status = database_.Write(options, &all);
   if (status.ok()) NoteWritten(true);

@@ -8,7 +8,7 @@
 //
 // What durable means is the setting's choice: with `always` the commit is synced; with `everysec`
 // and `no` it has been handed to the operating system, which outlives the process but not the
-// power, and is synced within about a second, or when the system likes. A commit that changes
+// power, and is synced within about a second, or after 64 MiB. A commit that changes
 // `meta` is synced in any case: a promise about grants or a new actor must not be forgotten.
 //
 // When the disk fails a commit, or has less than the settings' reserve free, nothing of it is
@@ -159,6 +159,7 @@ class CommitThread {
   TimePoint gathering_since_{};            // counted from here
   TimePoint sync_due_ = TimePoint::max();  // when what was written without a sync gets one
   bool all_synced_ = true;
+  bool is_writing_ = false;  // batch_
   std::vector<rocksdb::WriteBatch> unsynced_;  // what was announced and is to be synced in a while
   size_t unsynced_bytes_ = 0;
   TimePoint pressure_due_{};     // when the pressure is measured again,
