@@ -107,6 +107,8 @@ foreach(path IN LISTS unit_paths)
     kindred_test(unit_${folder} "unit;check" 600 ${command})
   endif()
 endforeach()
+kindred_test(soak_value_log soak 2400 ${CMAKE_COMMAND} -E env VLOG_SEEDS=20000
+  $<TARGET_FILE:unit_vlog> --gtest_filter=SeededLog.*)
 
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 kindred_test(structure "unit;check" 60

@@ -70,7 +70,10 @@ absl::Status Appender::Write(bool sync) {
     if (!failure_.ok() && !Sabotaged(log_.rules().write_again)) written_ = 0;
     for (; written_ < extents_.size(); ++written_) {
       Extent& extent = extents_[written_];
-      if (absl::Status status = WriteExtent(extent); !status.ok()) return status;
+      if (absl::Status status = WriteExtent(extent); !status.ok()) {
+        written_ = 0;  // a mending follows, whose own sync of the earlier ones may fail
+        return status;
+      }
       if (std::ranges::find(dirty_, extent.file.segment) == dirty_.end())
         dirty_.push_back(extent.file.segment);
     }
@@ -109,6 +112,10 @@ absl::Status Appender::SyncWritten() {
 
 void Appender::Abandon() {
   Seal();
+  // A spare file that has not got its new name belongs to no segment any more.
+  for (const Extent& extent : extents_) {
+    if (extent.offset == 0 && extent.file.reused != 0) log_.files().Truncate(extent.file.reused, 0);
+  }
   extents_.clear();
   taken_ = written_ = unsynced_bytes_ = 0;
   std::lock_guard lock(mutex_);

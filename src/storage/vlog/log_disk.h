@@ -31,6 +31,8 @@ class SegmentFiles {
   virtual absl::Status Read(const BodyPlace& place, char* into) = 0;
   // A hint that Read follows.
   virtual void Prefetch(const BodyPlace& /*place*/) {}
+  // The next reads of what is not waiting for a sync come from the device.
+  virtual void Uncache(uint64_t /*segment*/) {}
   // With 0 bytes the file is deleted.
   virtual void Truncate(uint64_t segment, uint64_t bytes) = 0;
 };
@@ -53,6 +55,7 @@ struct LogRules {
   Rule sync_bodies_first;     // before the commit that has their places is synced
   Rule cut_at_missing_body;   // a start replays no commit from there on
   Rule write_again;           // what a failed sync may have lost
+  Rule check_on_device;       // a start does not trust the cache, which may still have that
   Rule checksum_has_place;    // so the old bytes of a reused file are no body
   Rule check_moves;           // a move is dropped if the key has another body by then
   Rule ask_headers;           // they decide that a body is dead, and no count does
