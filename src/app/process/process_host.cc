@@ -41,10 +41,17 @@ ProcessFacts ProcessHost::Measure() {
   for (const char* name : {"rocksdb.total-sst-files-size", "rocksdb.total-blob-file-size"}) {
     facts.disk_bytes += std::strtoull(store_.Property(name).c_str(), nullptr, 10);
   }
-  facts.dead_bytes = store_.reclaimer().dead_bytes();
-  facts.relocated_bytes = store_.reclaimer().relocated_bytes();
+  const ValueLogFigures log = store_.value_log_figures();
+  facts.value_log_bytes = log.file_bytes;
+  facts.value_log_live_bytes = log.live_bytes;
+  facts.value_log_dead_bytes = log.dead_bytes;
+  facts.value_log_debt_bytes = log.debt_bytes;
+  facts.bytes_to_migrate = store_.reclaimer().bytes_to_migrate();
+  facts.disk_bytes += log.file_bytes;
+  facts.dead_bytes = store_.reclaimer().dead_bytes() + log.dead_bytes;
+  facts.relocated_bytes = store_.reclaimer().relocated_bytes() + log.moved_bytes;
   facts.compaction_debt_bytes =
-      store_.reclaimer().overdue_bytes() +
+      store_.reclaimer().overdue_bytes() + log.debt_bytes +
       std::strtoull(store_.Property(kPendingCompactionBytes).c_str(), nullptr, 10);
   facts.write_limit_bytes_per_s = store_.throttle().bytes_per_s();
   facts.write_throttled_ms = store_.throttle().throttled() / std::chrono::milliseconds(1);

@@ -34,6 +34,12 @@ struct ProcessFacts {
   uint64_t relocated_bytes = 0;  // Live values that were copied to free dead ones.
   // What compaction has to rewrite, and the dead bytes beyond those that are allowed.
   uint64_t compaction_debt_bytes = 0;
+  // Of the value log. The figures above include them.
+  uint64_t value_log_bytes = 0;  // Its files, also the spare ones.
+  uint64_t value_log_live_bytes = 0;
+  uint64_t value_log_dead_bytes = 0;
+  uint64_t value_log_debt_bytes = 0;
+  uint64_t bytes_to_migrate = 0;         // From blob files to the value log.
   uint64_t write_limit_bytes_per_s = 0;  // 0: there is none.
   uint64_t write_throttled_ms = 0;
 

@@ -47,6 +47,12 @@ function* comparing(node) {
           text: `${counted(left, "vnode")} left, ${counted(Number(node.info.healed_keys), "key")} repaired` };
 }
 
+function* migrating({ address, info }) {
+  if (!(info.bytes_to_migrate > 0)) return;
+  yield { tone: "info", title: `${address} is moving large values to its value log`,
+          text: `${size(Number(info.bytes_to_migrate))} left` };
+}
+
 function* owed(node) {
   for (const { id, hints, age_sec: age } of numbered(node.info, "hints_for")) {
     yield { tone: "warn", title: `${node.address} holds hints for ${nameOf(id)}`,
@@ -139,6 +145,7 @@ function* activities() {
     else if (node.repair.length > 0) yield* repairing(node);
     else if (Number(node.info.catch_up_vnodes) > 0) yield* catchingUp(node);
     else yield* comparing(node);
+    yield* migrating(node);
     yield* owed(node);
   }
 }

@@ -26,10 +26,14 @@ function renderSummary() {
     el("div", el("dt", name), el("dd", { className: tone || "" }, value))));
 }
 
-// A node of an earlier release reports neither.
+// Those that are not 0. A node of an earlier release may lack a figure.
+const sizes = (...figures) => figures.filter(([bytes]) => bytes > 0).map(([bytes, what]) => `${size(Number(bytes))} ${what}`);
+
 function diskNotes(info) {
-  const notes = [[info.dead_bytes, "dead"], [info.compaction_debt_bytes, "to compact"]];
-  return notes.filter(([bytes]) => bytes > 0).map(([bytes, what]) => el("small", `${size(Number(bytes))} ${what}`));
+  const notes = sizes([info.dead_bytes, "dead"], [info.compaction_debt_bytes, "to compact"]);
+  const log = sizes([info.value_log_live_bytes, "live"], [info.value_log_dead_bytes, "dead"], [info.value_log_debt_bytes, "overdue"]);
+  if (log.length > 0) notes.push(`value log: ${log.join(", ")}`);
+  return notes.map((note) => el("small", note));
 }
 
 function limitNotes({ maxmemory, maxmemory_data: used }) {

@@ -249,7 +249,8 @@ void AddStorageMetrics(const MetricFacts& facts, Metrics& metrics) {
   metrics.Counter("cache_misses_total", "Lookups that went on to the store.")
       .Add(process.store_lookups);
   metrics.Counter("disk_reads_total", "Lookups that went on to the disk.").Add(process.store_loads);
-  metrics.Gauge("store_bytes", "Size of the store's table and blob files.").Add(process.disk_bytes);
+  metrics.Gauge("store_bytes", "Size of the store's tables and large values.")
+      .Add(process.disk_bytes);
   metrics.Gauge("disk_size_bytes", "Size of the data's file system.").Add(facts.disk.size_bytes);
   metrics.Gauge("disk_free_bytes", "Free space on the data's file system.")
       .Add(facts.disk.free_bytes);
@@ -277,6 +278,18 @@ void AddStorageMetrics(const MetricFacts& facts, Metrics& metrics) {
       .Add(facts.last_backup_s);
   metrics.Gauge("backup_configured", "Whether backups are scheduled, or one has been tried.")
       .Add(facts.is_backup_configured ? 1 : 0);
+}
+
+void AddValueLogMetrics(const ProcessFacts& process, Metrics& metrics) {
+  metrics.Gauge("value_log_bytes", "Size of the value log's files.").Add(process.value_log_bytes);
+  metrics.Gauge("value_log_live_bytes", "Current values in the value log.")
+      .Add(process.value_log_live_bytes);
+  metrics.Gauge("value_log_dead_bytes", "Overwritten and deleted values in the value log.")
+      .Add(process.value_log_dead_bytes);
+  metrics.Gauge("value_log_debt_bytes", "Dead bytes of the value log that are overdue.")
+      .Add(process.value_log_debt_bytes);
+  metrics.Gauge("bytes_to_migrate", "Large values that are yet to be moved to the value log.")
+      .Add(process.bytes_to_migrate);
 }
 
 void AddTlsMetrics(const CertificateExpiry& expiry, Metrics& metrics) {
@@ -346,6 +359,7 @@ std::string MetricsText(const MetricFacts& facts) {
   AddClusterMetrics(facts, metrics);
   AddRepairMetrics(facts, metrics);
   AddStorageMetrics(facts, metrics);
+  AddValueLogMetrics(facts.info.process, metrics);
   AddSearchMetrics(facts.search, metrics);
   AddTlsMetrics(facts.certificates, metrics);
   AddProcessMetrics(facts.info, metrics);

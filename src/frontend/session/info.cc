@@ -346,6 +346,7 @@ void KindredSection(const InfoFacts& facts, Lines lines) {
   lines("finalized_format", uint64_t{facts.data_format});
   lines("finalize_enables", FinalizeEnables(facts.data_format));
   lines("slots_to_migrate", facts.slots_to_migrate);
+  lines("bytes_to_migrate", facts.process.bytes_to_migrate);
   lines("vnodes_to_compare", facts.vnodes_to_compare)("healed_keys", facts.healed_keys)(
       "settled_keys", facts.settled_keys)("reaped_pages", facts.reaped_pages);
   lines("staged_pages", facts.staged_pages);
@@ -396,6 +397,10 @@ void KindredSection(const InfoFacts& facts, Lines lines) {
   lines("scrubbed_bytes", facts.scrubbed_bytes)("wrong_digests", facts.wrong_digests);
   lines("dead_bytes", facts.process.dead_bytes)("relocated_bytes", facts.process.relocated_bytes);
   lines("compaction_debt_bytes", facts.process.compaction_debt_bytes);
+  lines("value_log_bytes", facts.process.value_log_bytes);
+  lines("value_log_live_bytes", facts.process.value_log_live_bytes);
+  lines("value_log_dead_bytes", facts.process.value_log_dead_bytes);
+  lines("value_log_debt_bytes", facts.process.value_log_debt_bytes);
   lines("write_limit_bytes_per_sec", facts.process.write_limit_bytes_per_s);
   lines("write_throttled_ms", facts.process.write_throttled_ms);
   lines("background_pace_percent", uint64_t{facts.background_pace});

@@ -165,8 +165,7 @@ def test_clients_cannot_add_series_and_all_metrics_are_valid_and_documented(dire
     lint = subprocess.run(["promtool", "check", "metrics"], input=text, text=True,
                           capture_output=True, check=False)
     assert lint.returncode == 0, lint.stdout + lint.stderr
-    manual = (ROOT / "docs/operate/monitoring.md").read_text().partition("### Metrics reference")[2]
-    rows = re.findall(r"^\| (`.*?) \|", manual.partition("\n## ")[0], re.MULTILINE)
+    rows = re.findall(r"^\| (`.*?) \|", (ROOT / "docs/reference/metrics.md").read_text(), re.MULTILINE)
     documented = set(re.findall(r"`(\w+)", " ".join(rows)))
     served = set(re.findall(r"^# TYPE kindred_(\w+)", text, re.MULTILINE))
     assert documented == served, documented ^ served
