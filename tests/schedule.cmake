@@ -10,7 +10,7 @@ set(KINDRED_SIDE_BY_SIDE
   disasters tls peer_tls blocking remove_dead roster sites succession clock forgetting expired_events
   colocation watch repair scripts unblocking load_balancer
   outage founding import live_export live_import live_import_sources local join acl acl_databases metrics
-  collection_conflicts reclaim rest undecodable disk_faults export sentinel majority gossip
+  collection_conflicts reclaim value_log rest undecodable disk_faults export sentinel majority gossip
   json_and_bloom search_twin search_schema index_rebuild search_cluster search_definitions redis_compat_search s3 migrate valkey_server_commands
   s3_providers restore replica_roles redis_version
   startup_import disk_damage swapdb avg_ttl key_events report redis_settings refusals
@@ -41,7 +41,7 @@ set(KINDRED_LONG
   console:*a_repair_shows*,*a_joining_node*
   convergence:*after_a_leave,*after_a_join,*primary_has_died,*catches_up*,*frequent_comparisons
   disasters:*two_restored*,*lacks_pages*,*false_alarm*,*on_request,*runbook*,*under_load*,*of_five*
-  disk_faults:*each_second,*errors_stay,*interrupted,*quota,*all_but_the_log,*cannot_be_read*
+  disk_faults:*each_second,*errors_stay,*interrupted,*quota,*all_but_the_log,*cannot_be_read*,*all_but_the_value_log,*new_segment
   disk_full:*filled_by_writes,*after_a_crash,*killed_compaction*,*others_have_filled*
   eviction:*replicas_agree*
   exactly_once:*fifty*,*full_frames*
@@ -85,8 +85,9 @@ set(KINDRED_LONG
   sites:*repairs_a_node*,*large_hash*,*combines_keys*,*home_site_of_three,*second_site*
   staged_copies:*restore_is_staged*,*survives_the_death*,*keeps_changing*
   streams:*redis_8
-  succession:*a_deep_repair*,*while_clients_write,*not_a_second_one,*another_node_is_away
+  succession:*a_deep_repair*,*while_clients_write,*not_a_second_one,*another_node_is_away,*a_segment*
   tools:*looks_at_the_keys,*cli_measures,*inserts_masses,*benchmark_runs*
   transaction_limits:*is_linear
+  value_log:*_many_*,*so_is*,*does_not_cut*,*passes_over*,*have_filled*,*is_cancelled,*steady*,*huge*
   wide_commands:*every_kind*,*starved*
   unread_replies:*slow_reader*,*by_tls,*transactions_and_mget)

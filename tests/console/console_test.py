@@ -63,19 +63,22 @@ def test_a_store_that_is_behind_shows_it(directory):
     if reason := why_no_faults():
         raise unittest.SkipTest(reason)
     disk = FaultyDisk(directory)
-    server = disk.server(directory, "--cache-bytes", "256mb", "--maxmemory", "1gb")
+    server = disk.server(directory, "--cache-bytes", "32mb", "--maxmemory", "400mb")
     server.start().wait_ready()
-    disk.fail("stall", errno.EIO, files=".blob")
+    disk.fail("slow", errno.EAGAIN, files=".vlog")  # which holds up the reclaimer
     with Console(server) as console, server.client() as client:
         console.wait_for(STATES, ["Alive"])
         for number in range(1000):
-            client("set", number % 150, os.urandom(500_000))
+            client.pipeline([("set", "hot", os.urandom(200_000)),
+                             *(("set", f"{number}:{key}", os.urandom(5000)) for key in range(5))])
             if info(server, "kindred")["write_throttled_ms"] != "0":
                 break
-        client("del", 0)
+        client("set", "hot", os.urandom(200_000))
         console.wait_for(STATES, ["Throttled"])
-        wait_until(lambda: re.search(r"B dead", " ".join(console.texts("#nodes small"))))
-        wait_until(lambda: re.search(r"[1-7]% of maxmemory", " ".join(console.texts("#nodes small"))))
+        for note in (r"\S+ \w+ dead", r"value log: \S+ \w+ live, \S+ \w+ dead, \S+ \w+ overdue",
+                     r"[1-7]% of maxmemory"):
+            wait_until(lambda n=note: any(re.fullmatch(n, text) for text in console.texts("#nodes small")),
+                       what=note)
         disk.end()
         console.wait_for(STATES, ["Alive"])
 

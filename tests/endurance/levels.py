@@ -35,7 +35,7 @@ def resources(server: Server) -> Figures:
         with contextlib.suppress(FileNotFoundError):
             opened.append(os.readlink(descriptor))
     # The name of a file that is open but removed ends in "(deleted)", so it is among the others.
-    data_files = sum(name.endswith((".sst", ".blob")) for name in opened)
+    data_files = sum(name.endswith((".sst", ".vlog")) for name in opened)
     memory, node = info(server, "memory"), os.path.basename(server.directory)
     return {("allocated MB", node): int(memory["used_memory_process"]) / MB,
             ("resident MB", node): int(memory["used_memory_rss"]) / MB,

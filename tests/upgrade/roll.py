@@ -25,6 +25,7 @@ from outages import (attempt, field, finalized, for_keys, kill, short_id,  # noq
 from released_data import give_released_data  # noqa: E402
 from released_redis8 import check_redis8, redis8_keys, write_redis8  # noqa: E402
 from storage.released_data_test import unpack  # noqa: E402
+from value_log import figure, segments  # noqa: E402
 
 RELEASED = ""
 KEYS = 20_000
@@ -158,6 +159,11 @@ def check_release_is_refused(server: Server, why: str, *options: str) -> None:
     server.binary = BINARY
 
 
+def is_migrated(server: Server) -> bool:
+    return (figure(server, "bytes_to_migrate") == 0 and figure(server, "value_log_live_bytes") > 0
+            and not any(name.endswith(".blob") for name in os.listdir(server.directory)))
+
+
 def protocols(servers: Any) -> set[str]:
     return {info(server, "kindred")["cluster_peer_protocol"] for server in servers}
 
@@ -249,11 +255,14 @@ def test_a_loaded_cluster_is_upgraded_node_by_node(directory: str) -> None:
         assert code == 1 and f"not upgraded: {short_id(cluster[2])}" in said, said
         restart_with(BINARY, cluster[2], cluster, writers)
         assert finalized(cluster) == {False}
+        assert not any(map(segments, cluster)), "a value log before finalizing"
         check_tags_match_once(cluster[1], released_tags)
         unkeyed_tags = put_for_tags(cluster[0], "tagged")
         tool("finalize", cluster[0])
         wait_until(lambda: finalized(cluster) == {True})
         writers.work(2 * WRITERS * LARGE_KEYS)
+        wait_until(lambda: all(map(is_migrated, cluster)), 60.0, "the blob files are gone")
+        writers.work(WRITERS * LARGE_KEYS)
     assert not writers.failures, writers.failures
     check_release_is_refused(Server(os.path.join(directory, "late"), free_port()),
                              "the cluster is finalized", "--join-timeout", "3",

@@ -1,6 +1,5 @@
 """A cluster heals, changes and collects tombstones while some of its nodes are down."""
 
-import glob
 import math
 import os
 import re
@@ -14,6 +13,7 @@ from load import Load
 from monitoring import Scrape
 from outages import (KEYS, SMALL, attempt, field, for_keys, kill, short_id, start_empty, tombstones,
                      tool, wait_whole, write_keys, zoned_cluster)
+from value_log import damage_value
 
 
 def newcomer(directory, name, *options):
@@ -139,7 +139,7 @@ def test_an_outdated_or_damaged_node_is_refilled_while_an_unrelated_one_is_down(
     shutil.copytree(server.directory, image)
     server.start().wait_ready()
     kill(cluster, [cluster[5]])
-    value = os.urandom(4000).hex()
+    value = os.urandom(8000)
     assert set(for_keys(cluster[0], "set", "KEY", value)) == {"OK"}
     time.sleep(1.0 * SLOWNESS)
     server.kill()
@@ -148,14 +148,12 @@ def test_an_outdated_or_damaged_node_is_refilled_while_an_unrelated_one_is_down(
     server.start()
     wait_refilled("outdated")
 
-    assert server.stop() == 0 and server.start().wait_ready().stop() == 0  # which makes tables
-    with open(max(glob.glob(f"{server.directory}/*.blob"), key=os.path.getsize), "r+b") as file:
-        file.seek(100_000)
-        file.write(b"damage")
+    assert server.stop() == 0 and server.start().wait_ready().stop() == 0  # which ends the log
+    damage_value(server, value)
     with server.start().wait_ready().client() as client:
         client("kindred", "repair", "deep")
     wait_refilled("damaged")
-    assert set(for_keys(server, "get", "KEY")) == {value.encode()}
+    assert set(for_keys(server, "get", "KEY")) == {value}
 
 
 def test_one_of_eight_holds_back_only_some_tombstones_and_fails_its_watches(directory):

@@ -6,17 +6,18 @@ KINDRED_SEED=n runs another seed, and KINDRED_ROUNDS=n a longer run.
 A type of value joins with one more class like Strings, named in FAMILIES. Its steps change
 `model.values`, and return the command with the reply that it has to get."""
 
-import glob
 import os
 import random
 
 from kindred import Cluster, Server, free_port, run
+from released_data import give_released_data
+from value_log import segments
 
 SEED = int(os.environ.get("KINDRED_SEED", "1"))
 ROUNDS = int(os.environ.get("KINDRED_ROUNDS", "12"))
 KEYS = [b"key:%d" % n for n in range(48)]
 FAR_MS = 7_258_118_400_000  # the year 2200
-# Sizes at which a value takes another way: inside a string, packed in the cache, in a blob file,
+# Sizes at which a value takes another way: inside a string, packed in the cache, in the value log,
 # patched, across blocks of the log, loaded by itself and sent in pieces.
 THRESHOLDS = (0, 15, 1024, 4096, 8192, 32 << 10, 256 << 10, 1 << 20)
 
@@ -175,16 +176,16 @@ OPTIONS = ("--cache-bytes", "1mb", "--request-timeout-ms", 30000, "--threads", 2
 def test_a_node_answers_as_a_dictionary_does(directory):
     model = Model(SEED)
     server = Server(os.path.join(directory, "node"), free_port(), *OPTIONS).start().wait_ready()
-    blobs = set()
+    files = set()
     for _ in range(ROUNDS):
         with server.client(timeout=40.0) as client:
             run_round(client, model)
         restart(server, model)
-        blobs.update(glob.glob(os.path.join(server.directory, "*.blob")))
+        files.update(segments(server))
     with server.client(timeout=40.0) as client:
         compare_all(client, model)
         assert client("dbsize") == len(model.values)
-    assert not all(map(os.path.exists, blobs)), "no compaction has freed a blob file"
+    assert not all(map(os.path.exists, files)), "no segment of the value log was freed"
 
 
 def test_a_cluster_answers_as_a_dictionary_does(directory):
@@ -200,10 +201,18 @@ def test_a_cluster_answers_as_a_dictionary_does(directory):
             compare_all(client, model)
 
 
-def test_a_patched_large_value_is_read_together_with_blobs(directory):
+def test_a_patched_large_value_is_read_together_with_others(directory):
+    read_patched_with_others(Server(os.path.join(directory, "node"), free_port()))
+
+
+def test_and_so_it_is_from_the_blob_files_of_a_node_that_is_not_finalized(directory):
     """RocksDB 7.8's MultiGet answered the small ones with the index of their blob."""
+    read_patched_with_others(give_released_data(Server(os.path.join(directory, "node"), free_port())))
+
+
+def read_patched_with_others(server):
     model = Model(SEED)
-    server = Server(os.path.join(directory, "node"), free_port()).start().wait_ready()
+    server.start().wait_ready()
     values = {b"large": model.noise[:300_000],
               **{b"small:%d" % n: model.noise[n:n + 5000] for n in range(10)}}
     for command in (("mset", *(each for pair in values.items() for each in pair)),

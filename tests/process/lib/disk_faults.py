@@ -1,5 +1,5 @@
 """Disks that fail as a test wants: a library between the server and its system calls, built from
-disk_faults.c. For `write`, `sync`, `read`, `open`, `nowait`, `hang` and `stall`."""
+disk_faults.c. For `write`, `sync`, `read`, `open`, `nowait`, `hang`, `stall`, `slow` and `cut`."""
 
 import errno
 import os

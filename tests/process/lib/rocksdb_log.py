@@ -18,7 +18,7 @@ TAGS = {0: ("delete", False), 1: ("put", False), 2: ("merge", False), 15: ("dele
         4: ("delete", True), 5: ("put", True), 6: ("merge", True), 14: ("delete range", True)}
 LOG_DATA = 3  # the tag of bytes that belong to no key
 # By the id of their family.
-COLUMNS = ("search", "records", "expiry", "hints", "meta", "bodies")
+COLUMNS = ("search", "records", "expiry", "hints", "meta", "bodies", "value-log")
 
 
 def _batches(log):

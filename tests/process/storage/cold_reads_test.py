@@ -6,15 +6,19 @@ import os
 
 from disk_faults import FaultyDisk, why_skipped
 from kindred import info, run, wait_until
+from released_data import give_released_data
 
 KEYS = 400
-BLOB_BYTES = 5000
+LARGE_BYTES = 5000
 
 
-def with_cold_keys(directory, value_bytes=990):
+def with_cold_keys(directory, value_bytes=990, is_finalized=True):
     """One event loop, and about a block for four keys."""
     disk = FaultyDisk(directory)
-    server = disk.server(directory, "--threads", 1).start().wait_ready()
+    server = disk.server(directory, "--threads", 1)
+    if not is_finalized:
+        give_released_data(server)
+    server.start().wait_ready()
     values = [os.urandom(value_bytes) for _ in range(KEYS)]
     with server.client() as client:
         client.pipeline([("set", key, value) for key, value in enumerate(values)])
@@ -50,14 +54,20 @@ def test_a_disk_that_hangs_stalls_no_other_client(directory):
     read_all(server, values)
 
 
-def test_nor_does_a_file_that_a_worker_is_opening(directory):
-    disk, server, values = with_cold_keys(directory, BLOB_BYTES)
+def test_nor_does_a_value_log_that_hangs(directory):
+    disk, server, values = with_cold_keys(directory, LARGE_BYTES)
+    check_that_others_are_served(disk, server, values, ".vlog")
+    read_all(server, values)
+
+
+def test_nor_does_a_blob_file_that_a_worker_is_opening(directory):
+    disk, server, values = with_cold_keys(directory, LARGE_BYTES, is_finalized=False)
     check_that_others_are_served(disk, server, values, ".blob")
     read_all(server, values)
 
 
 def test_without_rwf_nowait_workers_read_all_files(directory):
-    disk, server, values = with_cold_keys(directory, BLOB_BYTES)
+    disk, server, values = with_cold_keys(directory, LARGE_BYTES)
     disk.fail("nowait", errno.EOPNOTSUPP)
     assert read_all(server, values) < 10
 

@@ -12,6 +12,7 @@ from kindred import SLOWNESS, Cluster, ReplyError, Server, free_port, info, run,
 # As long as it takes the server to try several times.
 FAILS_SECONDS = 2.0
 SECONDS_TO_MEND = 5.0
+LARGE_BYTES = 5000  # such a value goes to the value log
 TIMEOUT = ("--request-timeout-ms", int(1000 * SLOWNESS))
 
 
@@ -20,7 +21,7 @@ class Writer:
 
     def __init__(self, server, value_bytes=100):
         self.server = server
-        self.value = "v" * value_bytes
+        self.value = os.urandom(value_bytes // 2).hex()
         self.answers = []
         self.stopped = False
         self.thread = threading.Thread(target=self.run)
@@ -82,6 +83,7 @@ def survives(server, begin, end=None, value_bytes=100):
             end()
         else:
             wait_until(lambda: "disk failure" in server.log_text(), what="the disk has failed")
+            server.disk.end()  # or it would fail once in the next process too
         begun = time.monotonic()
         wait_until(lambda: "the disk has recovered" in server.log_text(), SECONDS_TO_MEND, "mended")
         mended = len(writer.answers)
@@ -98,10 +100,11 @@ def survives(server, begin, end=None, value_bytes=100):
     writer.check()
 
 
-def once(directory, call, error, files, *options):
+def once(directory, call, error, files, *options, value_bytes=100):
     disk = FaultyDisk(directory)
     survives(disk.server(directory, *TIMEOUT, *options),
-             lambda: disk.fail(call, ERRORS[error], times=1, files=files))
+             lambda: disk.fail(call, ERRORS[error], times=1, files=files),
+             value_bytes=value_bytes)
 
 
 def test_one_sync_that_fails(directory):
@@ -118,6 +121,28 @@ def test_one_sync_that_is_interrupted(directory):
 
 def test_one_write_that_fails(directory):
     once(directory, "write", "EIO", ".log")
+
+
+def test_one_sync_of_the_value_log_that_fails(directory):
+    once(directory, "sync", "EIO", ".vlog", value_bytes=LARGE_BYTES)
+
+
+def test_one_sync_of_the_value_log_that_fails_where_a_sync_comes_each_second(directory):
+    once(directory, "sync", "EIO", ".vlog", "--appendfsync", "everysec", value_bytes=LARGE_BYTES)
+
+
+def test_one_sync_that_fails_after_large_values_were_written_each_second(directory):
+    once(directory, "sync", "EIO", ".log", "--appendfsync", "everysec", value_bytes=LARGE_BYTES)
+
+
+def test_one_write_to_the_value_log_that_fails(directory):
+    once(directory, "write", "EIO", ".vlog", value_bytes=LARGE_BYTES)
+
+
+def test_a_disk_that_has_room_for_all_but_the_value_log(directory):
+    disk = FaultyDisk(directory)
+    survives(disk.server(directory, *TIMEOUT),
+             lambda: disk.fail("write", ERRORS["ENOSPC"], files=".vlog"), disk.end, LARGE_BYTES)
 
 
 def test_several_keys_are_read_while_no_disk_of_a_cluster_takes_writes(directory):
@@ -158,6 +183,14 @@ def test_a_disk_that_has_room_for_all_but_the_log(directory):
 
 def test_no_descriptor_for_a_new_log(directory):
     """The log is changed with the memtable, after some 64 MB."""
+    no_descriptor(directory, 900)
+
+
+def test_no_descriptor_for_a_new_segment(directory):
+    no_descriptor(directory, 20_000)
+
+
+def no_descriptor(directory, value_bytes):
     server = Server(os.path.join(directory, "node"), free_port(), *TIMEOUT)
 
     def limit(files):
@@ -172,9 +205,9 @@ def test_no_descriptor_for_a_new_log(directory):
     # server may have none left for them, so they come first.
     server.start().wait_ready()
     with server.client() as client:
-        assert client("set", "k", "v") == "OK"
+        value = os.urandom(value_bytes)
+        assert client("set", "k", value) == "OK"
         take_descriptors()
-        value = os.urandom(1000)
         acked = 0
         begun = time.monotonic()
         while time.monotonic() - begun < 60.0 * SLOWNESS:
@@ -182,7 +215,7 @@ def test_no_descriptor_for_a_new_log(directory):
             if any(isinstance(reply, ReplyError) for reply in replies):
                 break
             acked += 100
-        print(f"    {acked} writes of 1 kB, then: {replies[-1]}")
+        print(f"    {acked} writes of {value_bytes} bytes, then: {replies[-1]}")
         assert "MISCONF" in str(replies[-1]) or "may still" in str(replies[-1]), replies[-1]
         assert "Too many open files" in server.log_text()
         limit(4096)

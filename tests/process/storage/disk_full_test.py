@@ -211,7 +211,7 @@ def test_deleting_some_large_values_frees_a_full_disk(directory):
         keys, value = 1500, os.urandom(100_000)
         for key in range(keys):
             client("set", key, value)
-        server.stop()  # so that the values are in blob files, and no log has space to give
+        server.stop()  # so that no write-ahead log has space to give
         server.start().wait_ready()
         wait_until(lambda: disk.free_bytes() > 420 * MIB, what="the old logs are gone")
         disk.leave(mib=60)

@@ -1,32 +1,19 @@
 """The space of large values comes back however they die, and writers slow down before RocksDB
 stalls. Memtables have their smallest size."""
 
-import contextlib
 import errno
 import os
-import pathlib
 from unittest import SkipTest
 
 import disk_faults
 from kindred import Cluster, Server, info, run, wait_until
 from monitoring import Scrape
+from value_log import figure, stored_bytes
 
 OPTIONS = ("--cache-bytes", "32mb")
 KEYS = 1000
 VALUE = os.urandom(50_000)
 CONSTANT_BYTES = 8 << 20
-
-
-def stored_bytes(server):
-    """With files that are deleted but still open."""
-    sizes = {}
-    for folder in (server.directory, f"/proc/{server.pid}/fd"):
-        for file in pathlib.Path(folder).iterdir():
-            with contextlib.suppress(FileNotFoundError):
-                path = os.path.realpath(file)
-                if path.startswith(os.path.realpath(server.directory) + "/0"):
-                    sizes[path] = file.stat().st_size
-    return sum(sizes.values())
 
 
 def for_keys(server, keys, command, *more):
@@ -81,7 +68,7 @@ def test_a_restart_forgets_nothing_that_is_dead(directory):
     for server, end in ((stopped, Server.stop), (killed, Server.kill)):
         assert server.client()("flushall") == "OK"
         restart(server, end)
-    # Beside so much in tables, the blobs of a node are no reason to suspect anything.
+    # Beside so much in tables, the large values of a node are no reason to suspect anything.
     small = [f"small:{number}" for number in range(8000)]
     with mixed.client(timeout=60) as client:
         client("mset", *(word for key in small for word in (key, os.urandom(900))))
@@ -106,23 +93,38 @@ def test_a_node_frees_the_vnodes_that_have_moved_away(directory):
     assert set(for_keys(cluster[0], range(KEYS), "get")) == {VALUE}
 
 
-def test_writers_are_throttled_before_rocksdb_stalls(directory):
+def check_throttling(directory, cache_bytes, fault, files, write):
+    """`write(client, turn)` writes about 250 kB."""
     if reason := disk_faults.why_skipped():
         raise SkipTest(reason)
     disk = disk_faults.FaultyDisk(directory)
-    server = disk.server(directory, "--cache-bytes", "128mb").start().wait_ready()
-    disk.fail("stall", errno.EIO, files=".blob")
-    for first in range(0, 2 * KEYS, 5):
-        assert set(for_keys(server, range(first, first + 5), "set", VALUE)) == {"OK"}
-        if info(server, "kindred")["write_throttled_ms"] != "0":
-            break
-    scrape = Scrape(server)
-    assert scrape("write_throttled_seconds_total") > 0
-    assert scrape("write_limit_bytes_per_second") > 0
-    assert scrape("compaction_stalls_writes") == 0
-    assert for_keys(server, [0], "get") == [VALUE]
+    server = disk.server(directory, "--cache-bytes", cache_bytes).start().wait_ready()
+    disk.fail(fault, errno.EAGAIN, files=files)
+    with server.client(timeout=60) as client:
+        for turn in range(KEYS):
+            assert set(write(client, turn)) == {"OK"}
+            if figure(server, "write_throttled_ms") > 0:
+                break
+        scrape = Scrape(server)
+        assert scrape("write_throttled_seconds_total") > 0
+        assert scrape("write_limit_bytes_per_second") > 0
+        assert scrape("compaction_stalls_writes") == 0
+        assert client("set", "key", "value") == "OK" and client("get", "key") == b"value"
     disk.end()
-    wait_until(lambda: info(server, "kindred")["write_limit_bytes_per_sec"] == "0")
+    wait_until(lambda: figure(server, "write_limit_bytes_per_sec") == 0)
+    return scrape
+
+
+def test_writers_are_throttled_before_rocksdb_stalls(directory):
+    check_throttling(directory, "128mb", "stall", ".sst", lambda client, turn: client.pipeline(
+        [("set", f"{turn}:{key}", VALUE[:900]) for key in range(250)]))
+
+
+def test_writers_are_throttled_while_reclaiming_falls_behind(directory):
+    """The cold keys keep every segment from dying by itself."""
+    scrape = check_throttling(directory, "32mb", "slow", ".vlog", lambda client, turn: client.pipeline(
+        [("set", "hot", os.urandom(200_000)), *(("set", f"{turn}:{key}", VALUE[:5000]) for key in range(5))]))
+    assert scrape("compaction_debt_bytes") >= scrape("value_log_debt_bytes") > 0
 
 
 run(globals())

@@ -9,8 +9,10 @@ import time
 
 from disk_damage_test import damage, log_of, lose_sync_mark
 from kindred import Cluster, ReplyError, info, nodes_alive, run, run_binary, wait_until
+from value_log import damage_value, places_of
 
 KEYS = 3000
+LARGE = 1501  # one of the keys whose value is in the value log
 
 
 def value(number):
@@ -48,9 +50,9 @@ def damage_largest(server, kind):
     return path
 
 
-def damage_file(server, kind):
+def damage_body(server):
     stop_with_tables(server)
-    return damage_largest(server, kind)
+    return damage_value(server, value(LARGE))
 
 
 def damage_log(server):
@@ -115,7 +117,7 @@ def test_a_scrub_finds_damage_that_nobody_reads(directory):
                "undamaged files pass a scrub")
     assert info(server, "kindred")["damaged_stores"] == "0"
     # Damage in a table would be met without a scrub, by the collection of tombstones.
-    wait_healed(cluster, server, damage_largest(server, "*.blob"))
+    wait_healed(cluster, server, damage_value(server, value(LARGE)))
 
 
 def test_a_deep_repair_reports_damage_only_where_there_is_some(directory):
@@ -123,7 +125,7 @@ def test_a_deep_repair_reports_damage_only_where_there_is_some(directory):
     code, output, _ = run_binary("repair", f"127.0.0.1:{cluster[0].port}", "--deep")
     assert code == 0 and "no damage" in output and "none differed" in output, output
 
-    path = damage_file(cluster[2], "*.blob")
+    path = damage_body(cluster[2])
     cluster[2].start()
     cluster.wait_ready()
     code, _, error = run_binary("repair", f"127.0.0.1:{cluster[2].port}", "--deep")
@@ -133,7 +135,8 @@ def test_a_deep_repair_reports_damage_only_where_there_is_some(directory):
 
 def test_a_damaged_table_is_healed_while_clients_write(directory):
     cluster = filled(directory)
-    path = damage_file(cluster[1], "*.sst")
+    stop_with_tables(cluster[1])
+    path = damage_largest(cluster[1], "*.sst")
     cluster[1].start().wait_ready()
     replies, done = [], threading.Event()
 
@@ -167,10 +170,20 @@ def test_a_table_that_is_cut_off_is_healed(directory):
     wait_healed(cluster, cluster[2], path)
 
 
+def test_a_segment_that_is_cut_off_or_missing_is_healed(directory):
+    cluster = filled(directory, "--vnodes", 16)
+    for server, harm in (cluster[1], os.truncate), (cluster[2], lambda path, _: os.remove(path)):
+        stop_with_tables(server)
+        [(path, at)] = places_of(server, value(LARGE))
+        harm(path, at)
+        server.start("--scrub-interval", "4")
+        wait_healed(cluster, server, "CURRENT")
+
+
 def test_it_keeps_what_it_has_while_another_node_is_away(directory):
     cluster = filled(directory)
     server = cluster[1]
-    path = damage_file(server, "*.blob")
+    path = damage_body(server)
     cluster[2].kill()
     meet_damage(server.start().wait_ready())
     wait_until(lambda: "another node is down" in server.log_text())
@@ -183,7 +196,7 @@ def test_it_keeps_what_it_has_while_another_node_is_away(directory):
 def test_a_restart_forgets_no_damage_that_waits_while_another_node_is_away(directory):
     cluster = filled(directory, "--vnodes", 16)
     server = cluster[1]
-    path = damage_file(server, "*.blob")
+    path = damage_body(server)
     cluster[2].kill()
     meet_damage(server.start().wait_ready())
     wait_until(lambda: "another node is down" in server.log_text())

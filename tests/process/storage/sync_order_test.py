@@ -4,7 +4,7 @@ value going into the log, the log being synced, and the reply leaving, in this o
 import os
 import re
 
-from kindred import Cluster, Server, free_port, run
+from kindred import Cluster, Server, free_port, run, wait_until
 from strace import Strace, why_skipped
 
 CALLS = "read,recvfrom,write,writev,pwrite64,sendto,sendmsg,fsync,fdatasync,sync_file_range"
@@ -59,21 +59,18 @@ class Trace(Strace):
         return calls
 
 
-def is_log(call, directory):
-    return f"<{directory}/" in call.text and ".log>" in call.text
-
-
 class Write:
-    """What the trace of one node shows of a write that carries `marker`."""
+    """What the trace of one node shows of a write that carries `marker`, in a file of this kind."""
 
-    def __init__(self, calls, server, marker):
-        logged = [call for call in calls if is_log(call, server.directory) and
+    def __init__(self, calls, server, marker, kind="log"):
+        files = re.compile(rf"<{re.escape(server.directory)}/\d+\.{kind}>")
+        logged = [call for call in calls if files.search(call.text) and
                   call.text.startswith(("write", "pwrite64")) and marker in call.text]
         self.logged = logged[0] if logged else None
         self.synced = None
         # The trace may end in the middle of a write that the reply has not waited for.
         if self.logged is not None and self.logged.returned is not None:
-            file = re.search(r"<[^<>]*\.log>", self.logged.text).group(0)
+            file = files.search(self.logged.text).group(0)
             syncs = [call for call in calls if call.text.startswith(("fdatasync", "fsync")) and
                      file in call.text and call.began >= self.logged.returned]
             self.synced = syncs[0] if syncs else None
@@ -123,6 +120,35 @@ def test_a_single_server_syncs_before_it_replies(directory):
                   f"synced {since(write.synced, command)}, "
                   f"replied {milliseconds(reply.began, command.returned)}")
         assert len(replies) == 5
+
+
+def test_a_large_value_is_written_once_and_synced_before_its_header_and_the_reply(directory):
+    server = Server(os.path.join(directory, "node"), free_port()).start().wait_ready()
+    with server.client() as client:
+        for number in range(3):
+            key, marker = f"marked-key-{number}", f"marked-value-{number}"
+            with Trace(server, directory) as trace:
+                assert client("set", key, marker.encode() + os.urandom(5000)) == "OK"
+            calls = trace.calls()
+            _, reply = command_and_reply(calls, client, marker)
+            body, header = Write(calls, server, marker, "vlog"), Write(calls, server, key)
+            assert body.synced is not None, "the body was not synced"
+            assert header.synced is not None, "the header was not synced"
+            assert body.synced.returned <= header.logged.began, (body.synced, header.logged)
+            assert header.synced.returned <= reply.began, (header.synced, reply)
+            assert Write(calls, server, marker).logged is None, "it is in RocksDB's log too"
+        with Trace(server, directory) as trace:
+            assert client("set", "small", "value") == "OK"
+        assert not [call for call in trace.calls() if ".vlog>" in call.text]
+
+
+def test_under_everysec_the_value_log_is_synced_before_the_write_ahead_log(directory):
+    server = Server(os.path.join(directory, "node"), free_port(), "--appendfsync", "everysec")
+    with server.start().wait_ready().client() as client, Trace(server, directory) as trace:
+        assert client("set", "marked-key", b"marked-value" + os.urandom(5000)) == "OK"
+        synced = wait_until(lambda: Write(trace.calls(), server, "marked-key").synced)
+    body = Write(trace.calls(), server, "marked-value", "vlog")
+    assert body.synced is not None and body.synced.returned <= synced.began, (body.synced, synced)
 
 
 def since(call, command):
