@@ -149,16 +149,6 @@ Reclaimer::Outcome Reclaimer::RunOnce(bool is_idle) {
 
 Reclaimer::Outcome Reclaimer::ReclaimIfDue() {
   Measure();
-  if (const bool migrates = bytes_to_migrate() > 0; migrates != is_migrating_) {
-    is_migrating_ = migrates;
-    DropDebt();
-    if (migrates) {
-      Log(LogLevel::kNotice, "moving large values from {} bytes of blob files to the value log",
-          bytes_to_migrate());
-    } else {
-      Log(LogLevel::kNotice, "all large values are in the value log, and no blob file is left");
-    }
-  }
   if ((!is_migrating_ && AwaitsDeletion()) || database_.has_snapshots())
     return Outcome::kNothingDue;
   if (is_suspected_.exchange(false)) {
@@ -348,6 +338,14 @@ void Reclaimer::MeasureMigration() {
       database_.has_value_log() && records_.bytes.blobs > 0 &&
       db.Get({}, database_.HandleOf(Column::kMeta), kSplitPositionKey, &position).ok() &&
       position.empty();
+  const uint64_t left = is_running_ ? bytes_to_migrate() : 0;
+  if (std::exchange(is_migrating_, left > 0) == (left > 0)) return;
+  if (left > 0) {
+    Log(LogLevel::kNotice, "moving large values from {} bytes of blob files to the value log",
+        left);
+  } else {
+    Log(LogLevel::kNotice, "all large values are in the value log, and no blob file is left");
+  }
 }
 
 // It would not help to slow writers down.

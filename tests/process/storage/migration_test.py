@@ -117,4 +117,24 @@ def test_a_disk_that_is_70_percent_full_takes_writes_throughout(directory):
         server.kill()
 
 
+def test_before_finalizing_deleting_some_values_frees_a_full_disk(directory):
+    if reason := why_skipped():
+        raise SkipTest(reason)
+    with small_disk(directory) as disk:
+        disk.grow(400)
+        server, values = loaded(disk.path, "eda40d59", 90)
+        server.stop()  # so that no log has space to give
+        server.start().wait_ready()
+        disk.leave(60)
+        wait_until(lambda: send(server, [("set", "probe", 1)]) != ["OK"])
+        deleted = list(values)[:-3:3]
+        assert send(server, [("del", *deleted)]) == [len(deleted)]
+        values.update(dict.fromkeys(deleted))
+        wait_until(lambda: disk.free_bytes() > 75 * MIB, 30, "the space is back")
+        wait_until(lambda: send(server, [("set", "probe", 1)]) == ["OK"])
+        assert_whole(server, values)
+        assert not files(server, "vlog")
+        server.kill()
+
+
 run(globals())
