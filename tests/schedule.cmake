@@ -60,6 +60,7 @@ set(KINDRED_LONG
   live_import_sources:*from_redis_8,*from_valkey_9
   load_balancer:*is_cut*,*stands_still*,*is_stopped*,*replaced*,*one_owner
   long_commands:*a_million*,*and_a_crash
+  migration:*70_percent*
   model:*a_node_answers*
   moves:*gone_for_good*,*grows_into*
   outage:*status_prints*,*every_change*,*cut_off*,*waits_for,*outdated_or*,*of_eight*,*for_damage
