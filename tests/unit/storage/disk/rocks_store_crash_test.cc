@@ -7,12 +7,14 @@
 #include <atomic>
 #include <fstream>
 #include <memory>
+#include <set>
 #include <string>
 #include <thread>
 
 #include "disk/rocks_store.h"
 #include "tests/fixtures/store_fixture.h"
 #include "tests/unit/storage/disk/child_test.h"
+#include "tests/unit/storage/disk/logged_bodies.h"
 
 namespace kindred {
 namespace {
@@ -82,6 +84,44 @@ TEST_P(Killed, KeepsAllThatWasAnnounced) {
 INSTANTIATE_TEST_SUITE_P(RocksStore, Killed,
                          testing::Values(AppendFsync::kAlways, AppendFsync::kEverysec,
                                          AppendFsync::kNo));
+
+constexpr uint64_t kBodyKeys = 100;
+
+// Some keys stay for long, so their bodies are moved.
+std::string BodyKeyOf(uint64_t number) {
+  return KeyOf(number % 4 == 0 ? number / 4 % kBodyKeys : kBodyKeys + number % 4);
+}
+
+// As above, but it tells the number of each durable body.
+TEST(RocksStoreChild, DISABLED_OverwritesBodiesUntilItIsKilled) {
+  RocksSettings settings = SmallSegmentSettings();
+  settings.fsync = static_cast<AppendFsync>(ChildArgument().at(0) - '0');
+  auto store = OpenAndStart(ChildArgument().substr(1), settings);
+  for (uint64_t number = 1; number < 20'000; ++number) {
+    CommitNow(*store, BodyBatch(BodyKeyOf(number), NoisyBody(number, 30'000)));
+    if (store->value_log_figures().moved_bytes != 0) ChildTest::Tell(number);
+  }
+}
+
+TEST_P(Killed, KeepsTheBodiesThatWereAnnouncedWhileSegmentsAreReclaimed) {
+  const TemporaryDirectory directory;
+  uint64_t durable = 0;
+  {
+    ChildTest child("RocksStoreChild.DISABLED_OverwritesBodiesUntilItIsKilled",
+                    std::to_string(static_cast<int>(GetParam())) + directory.path());
+    durable = KillAfter(child, 600);
+  }
+  ASSERT_GE(durable, 600u);
+
+  const auto store = OpenAndStart(directory.path(), SmallSegmentSettings());
+  const auto has = [&](uint64_t number) {
+    return BodyOf(*store, BodyKeyOf(number)) == NoisyBody(number, 30'000);
+  };
+  if (has(durable + 1)) ++durable;
+  std::set<std::string> seen;
+  for (uint64_t number = durable; number > 0; --number)
+    EXPECT_TRUE(!seen.insert(BodyKeyOf(number)).second || has(number)) << number;
+}
 
 // A small disk of the test's own, where mounting is allowed.
 class SmallDisk : public testing::TestWithParam<size_t> {
@@ -157,6 +197,41 @@ TEST_P(SmallDisk, AStoreOnAFullDiskStopsSoonAndKeepsWhatWasDurable) {
   EXPECT_LT(std::chrono::steady_clock::now() - start, std::chrono::seconds(5));
   ASSERT_EQ(unlink(filler().c_str()), 0);
   EXPECT_EQ(ValueOf(*OpenAndStart(dir, settings_), "before"), "1");
+}
+
+TEST_P(SmallDisk, BodiesThatMeetAFullDiskAreWrittenWhenThereIsSpace) {
+  settings_.fsync = AppendFsync::kEverysec;
+  const std::string dir = directory_ / "data";
+  auto store = OpenAndStart(dir, settings_);
+  CommitNow(*store, BodyBatch(KeyOf(0), NoisyBody(0)));
+  FillDisk();
+  uint64_t bodies = 1, sequence = 0;
+  for (; store->healthy(); ++bodies) {
+    sequence = store->Commit(BodyBatch(KeyOf(bodies), NoisyBody(bodies)));
+    store->WaitDurable(sequence, std::chrono::milliseconds(10));
+  }
+  ASSERT_EQ(unlink(filler().c_str()), 0);
+  ASSERT_TRUE(store->WaitDurable(sequence, std::chrono::seconds(30))) << store->error();
+
+  store = nullptr;
+  store = OpenAndStart(dir, settings_);
+  for (uint64_t i = 0; i < bodies; ++i) EXPECT_TRUE(BodyOf(*store, KeyOf(i)) == NoisyBody(i)) << i;
+}
+
+TEST_P(SmallDisk, ASnapshotThatKeepsMoreDeadBodiesThanThereIsRoomIsCancelled) {
+  const auto store = OpenAndStart(directory_ / "data", settings_);
+  uint64_t bodies = 0;
+  for (; store->RoomBytes() > 2u << 20; ++bodies)
+    CommitNow(*store, BodyBatch(KeyOf(bodies), NoisyBody(bodies, 100'000)));
+  ASSERT_TRUE(store->Freeze(1, 1000));
+  store->Thaw(1);
+  const ScanRequest first{.from = {}, .until = {}, .entries_max = 1};
+  EXPECT_TRUE(store->ScanSnapshot(1, first).has_value());
+
+  for (uint64_t i = 0; i < bodies; ++i) CommitNow(*store, DeleteBodyBatch(KeyOf(i)));
+  EXPECT_TRUE(SoonHolds([&] { return store->RoomBytes() > bodies * 100'000 / 2; }));
+  EXPECT_FALSE(store->ScanSnapshot(1, first).has_value());
+  EXPECT_TRUE(store->healthy());
 }
 
 TEST_P(SmallDisk, AFullDiskIsNoPlaceToStart) {

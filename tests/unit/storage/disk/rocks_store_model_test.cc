@@ -1,5 +1,6 @@
 // The real store beside a map: random writes, patches and every kind of read, with a tiny cache and
-// few open files, between flushes, compactions and restarts. KINDRED_SEED=n runs another seed.
+// few open files, between flushes, compactions and restarts. With the even seeds, half of the
+// values are bodies in the value log. KINDRED_SEED=n runs other seeds.
 
 #include <gtest/gtest.h>
 
@@ -37,11 +38,14 @@ class RocksStoreModel : public testing::TestWithParam<uint64_t> {
     return GetParam() + (seed == nullptr ? 0 : 100 * std::strtoull(seed, nullptr, 10));
   }
 
+  static bool HasBodies() { return GetParam() % 2 == 0; }
+
   void Reopen() {
     RocksSettings settings = SmallSettings();
     settings.fsync = AppendFsync::kNo;
     settings.block_cache_bytes = random_.Chance(0.5) ? 64u << 10 : 4u << 20;
     settings.open_files_max = random_.Chance(0.5) ? 20 : -1;
+    if (HasBodies()) settings.memtable_bytes = 1u << 20;  // for small segments
     store_.reset();
     store_ = OpenAndStart(directory_.path(), settings);
   }
@@ -66,21 +70,37 @@ class RocksStoreModel : public testing::TestWithParam<uint64_t> {
 
   void AddChange(Batch* batch) {
     const std::string key = DrawKey();
-    const auto old = model_.find(key);
+    std::string& stored = model_[key];
+    const bool had_body = HasHeader(stored);
+    std::string value(WithoutHeader(stored));
     if (random_.Chance(0.1)) {
       batch->Delete(Column::kRecords, key);
+      if (had_body) batch->Delete(Column::kBodies, key);
       model_.erase(key);
-    } else if (old != model_.end() && old->second.size() >= kHeadBytes && random_.Chance(0.6)) {
-      std::string& value = old->second;
-      const std::string head = DrawBytes(kHeadBytes), inserted = DrawBytes(1 + random_.Below(50));
-      const size_t at = random_.Below(value.size() - kHeadBytes + 1);
-      std::string edits;
-      AddEdit(at, inserted, &edits);
-      batch->Patch(key, MakePatch(value.substr(0, kHeadBytes), head, edits));
-      value.replace(0, kHeadBytes, head).replace(kHeadBytes + at, inserted.size(), inserted);
-    } else {
-      batch->Put(Column::kRecords, key, model_[key] = DrawValue());
+      return;
     }
+    bool has_body = had_body;
+    if (value.size() >= kHeadBytes && random_.Chance(0.6)) {
+      batch->Patch(key, DrawPatch(&value), has_body ? Column::kBodies : Column::kRecords);
+    } else {
+      value = DrawValue();
+      has_body = HasBodies() && !value.empty() && random_.Chance(0.5);
+      batch->Put(has_body ? Column::kBodies : Column::kRecords, key, value);
+      if (had_body && !has_body) batch->Delete(Column::kBodies, key);
+    }
+    const std::string header = has_body ? MakeHeader(DrawBytes(kHeadBytes)) : "";
+    if (has_body) batch->Put(Column::kRecords, key, header);
+    stored = header + value;
+  }
+
+  std::string DrawPatch(std::string* value) {
+    const std::string head = DrawBytes(kHeadBytes), inserted = DrawBytes(1 + random_.Below(50));
+    const size_t at = random_.Below(value->size() - kHeadBytes + 1);
+    std::string edits;
+    AddEdit(at, inserted, &edits);
+    std::string patch = MakePatch(value->substr(0, kHeadBytes), head, edits);
+    value->replace(0, kHeadBytes, head).replace(kHeadBytes + at, inserted.size(), inserted);
+    return patch;
   }
 
   // Values are too long to be shown.
@@ -111,6 +131,9 @@ class RocksStoreModel : public testing::TestWithParam<uint64_t> {
       Expect("Get", key, store_->Get(Column::kRecords, key, &value), value);
     }
     Expect("Load", keys[0], store_->Load(Column::kRecords, keys[0], &value), value);
+    if (!HasHeader(value) || !model_.contains(keys[0])) return;
+    const std::string_view key[] = {keys[0]};
+    EXPECT_EQ(store_->LoadHeaders(key).at(0), MakeHeader(ContentOfHeader(value)));
   }
 
   void ScanAll() {
@@ -149,7 +172,7 @@ TEST_P(RocksStoreModel, EveryReadAgreesWithAMap) {
   EXPECT_TRUE(HasCompacted());
 }
 
-INSTANTIATE_TEST_SUITE_P(Seeds, RocksStoreModel, testing::Values(1, 2, 3));
+INSTANTIATE_TEST_SUITE_P(Seeds, RocksStoreModel, testing::Values(1, 2, 3, 4));
 
 }  // namespace
 }  // namespace kindred
