@@ -40,6 +40,14 @@ def taken_memory(gigabytes_left: float) -> mmap.mmap:
                      mmap.MAP_PRIVATE | mmap.MAP_POPULATE)
 
 
+def space_bytes(folder: str) -> int:
+    total = 0
+    for file in pathlib.Path(folder).rglob("*"):
+        with contextlib.suppress(FileNotFoundError):
+            total += file.stat().st_blocks * 512
+    return total
+
+
 def listens(port: int) -> bool:
     with socket.socket() as probe:
         return probe.connect_ex(("127.0.0.1", port)) == 0
@@ -77,7 +85,7 @@ def measure(folder: str, ports: list[int], pids: list[int], options: argparse.Na
         assert result["misses"] == 0, "keys are missing"
         is_mix = "write_p99_ms" in result
         stored = result["operations"] * options.value_bytes / (5 if is_mix else 1)
-        space = sum(file.stat().st_blocks for file in pathlib.Path(folder).rglob("*")) * 512
+        space = space_bytes(folder)
         row(name, f"{result['rate']:,.0f}", f"{stored / result['seconds'] / 1e6:.0f}",
             f"{result.get('write_p99_ms', result['p99_ms']):.1f}",
             f"{(cpu_seconds(pids) - cpu) / result['operations'] * 1e6:.0f}",
