@@ -6,8 +6,8 @@
 #include <string>
 #include <system_error>
 
-#include "disk/reserve.h"
-#include "disk/successor.h"
+#include "directory/reserve.h"
+#include "directory/successor.h"
 #include "fmt/format.h"
 #include "save/redis_files.h"
 

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "disk/successor.h"
+#include "directory/successor.h"
 #include "process/succession.h"
 #include "system/log.h"
 

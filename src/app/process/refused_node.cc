@@ -1,6 +1,6 @@
 #include "process/refused_node.h"
 
-#include "disk/successor.h"
+#include "directory/successor.h"
 #include "fmt/format.h"
 #include "system/log.h"
 

@@ -17,7 +17,7 @@
 #include "base/random.h"
 #include "base/saved_text.h"
 #include "command/redis_version.h"
-#include "disk/successor.h"
+#include "directory/successor.h"
 #include "fmt/format.h"
 #include "http/http_port.h"
 #include "indexing/indexes.h"

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "disk/data_directory.h"
+#include "directory/data_directory.h"
 #include "fmt/format.h"
 #include "import/load.h"
 #include "process/directories.h"

@@ -2,8 +2,8 @@
 
 #include <set>
 
-#include "disk/data_directory.h"
-#include "disk/successor.h"
+#include "directory/data_directory.h"
+#include "directory/successor.h"
 #include "fmt/format.h"
 #include "request/awaited_members.h"
 #include "state/boot.h"

@@ -4,7 +4,7 @@
 // What is whole is not kept. Nobody can tell what the damaged bytes were: a write that this node
 // has acknowledged, a grant, or the deletion of what an older file still has. So none of its copies
 // may count, or be copied. They are set aside, and only when the cluster has taken the successor
-// (disk/successor.h): if it does not, all is as before.
+// (directory/successor.h): if it does not, all is as before.
 //
 // The main thread.
 #ifndef KINDRED_PROCESS_SUCCESSION_H_

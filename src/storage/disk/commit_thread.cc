@@ -14,9 +14,10 @@
 #include "absl/strings/numbers.h"
 #include "base/check.h"
 #include "base/prefetch.h"
-#include "disk/disk_probe.h"
-#include "disk/reserve.h"
+#include "directory/disk_probe.h"
+#include "directory/reserve.h"
 #include "disk/rocks_index.h"
+#include "disk/rocks_status.h"
 #include "rocks/ring_memtable.h"
 #include "rocksdb/perf_level.h"
 #include "store/keys.h"
@@ -456,7 +457,8 @@ void CommitThread::NoteWritten(bool sync) {
   } else {
     unsynced_bytes_ += batch_.GetDataSize();
     unsynced_.push_back(std::exchange(batch_, rocksdb::WriteBatch()));
-    if (fsync_ == AppendFsync::kEverysec && sync_due_ == TimePoint::max()) sync_due_ = Clock::now() + kSyncEvery;
+    if (fsync_ == AppendFsync::kEverysec && sync_due_ == TimePoint::max())
+      sync_due_ = Clock::now() + kSyncEvery;
     if (unsynced_bytes_ > kUnsyncedBytesMax) sync_due_ = Clock::now();
   }
 }

@@ -6,7 +6,7 @@
 #include <mutex>
 #include <utility>
 
-#include "disk/reserve.h"
+#include "directory/reserve.h"
 #include "rocks/properties.h"
 #include "rocks/write_throttle.h"
 #include "store/keys.h"

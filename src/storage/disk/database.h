@@ -26,7 +26,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "base/mutex.h"
-#include "disk/data_directory.h"
+#include "directory/data_directory.h"
 #include "rocks/level_shape.h"
 #include "rocks/rocks_options.h"
 #include "vlog/place.h"

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "disk/rocks_index.h"
+#include "disk/rocks_status.h"
 
 namespace kindred {
 namespace {
@@ -71,11 +72,14 @@ void LogReclaimThread::Measure() {
   const Clock::time_point now = Clock::now();
   measure_at_ = now + kLogMeasuredEvery;
   ValueLog::Survey survey = deps_.log.Look();
-  const LogPolicy::Space space = survey.segments.empty() ? LogPolicy::Space() : deps_.space();
+  if (now >= measure_space_at_ && (!survey.segments.empty() || survey.spare_bytes != 0)) {
+    space_ = deps_.space();  // which lists the directory
+    measure_space_at_ = now + kIdleLogMeasuredEvery;
+  }
   const uint64_t unused = survey.retired_bytes + survey.spare_bytes + deleting_.bytes;
   ValueLogFigures figures{unused, survey.live_bytes, survey.dead_bytes + unused, 0, moved_bytes_};
   for (const ValueLog::Segment& each : survey.segments) figures.file_bytes += each.bytes;
-  policy_.Update(std::move(survey), space, moved_bytes_, now);
+  policy_.Update(std::move(survey), space_, moved_bytes_, now);
   figures.debt_bytes = policy_.overdue_bytes();
   if (policy_.PinsTooMuch()) deps_.database.CancelSnapshots();
   if (now >= retry_at_) passed_over_.clear();

@@ -72,6 +72,8 @@ class LogReclaimThread {
   LogPolicy policy_;
   LogReclaimer reclaimer_;
   Clock::time_point measure_at_;
+  LogPolicy::Space space_;
+  Clock::time_point measure_space_at_;
   uint64_t submitted_ = 0;  // the sequence of the last work
   uint64_t moved_bytes_ = 0;
   ValueLog::Segment deleting_;

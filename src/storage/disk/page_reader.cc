@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "base/bytes.h"
-#include "disk/rocks_index.h"
+#include "disk/rocks_status.h"
 #include "store/header.h"
 #include "store/keys.h"
 

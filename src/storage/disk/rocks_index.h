@@ -31,8 +31,6 @@ class RocksIndex final : public BodyIndex {
   const StoredKeys* const keys_;
 };
 
-rocksdb::Status AsRocksStatus(const absl::Status& status);
-
 }  // namespace kindred
 
 #endif  // KINDRED_DISK_ROCKS_INDEX_H_

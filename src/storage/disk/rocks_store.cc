@@ -16,13 +16,14 @@
 #include <utility>
 
 #include "base/hex.h"
-#include "disk/data_directory.h"
-#include "disk/disk_probe.h"
+#include "directory/data_directory.h"
+#include "directory/disk_probe.h"
+#include "directory/reserve.h"
 #include "disk/log_walks.h"
 #include "disk/page_reader.h"
-#include "disk/reserve.h"
 #include "disk/rocks_index.h"
 #include "disk/rocks_snapshot.h"
+#include "disk/rocks_status.h"
 #include "rocks/page_cache_reads.h"
 #include "store/header.h"
 #include "store/patch.h"

@@ -33,11 +33,11 @@
 
 #include "absl/status/statusor.h"
 #include "base/mutex.h"
+#include "directory/segment_folder.h"
 #include "disk/commit_thread.h"
 #include "disk/database.h"
 #include "disk/log_reclaim_thread.h"
 #include "disk/memory_odds.h"
-#include "disk/segment_folder.h"
 #include "rocks/rocks_options.h"
 #include "store/store.h"
 

@@ -9,7 +9,9 @@
 namespace kindred {
 namespace {
 
-constexpr size_t kFilePageBytes = 4096;
+uint64_t UpToPage(uint64_t offset) {
+  return (offset + kFilePageBytes - 1) / kFilePageBytes * kFilePageBytes;
+}
 
 }  // namespace
 
@@ -59,6 +61,7 @@ Appended Appender::TakeAppended() {
     appended.listings.push_back({ListingKey(segment, extent.offset), std::move(extent.listing)});
     appended.changes.push_back({SegmentChange::What::kUse, segment, extent.offset + bytes});
     appended.changes.push_back({SegmentChange::What::kLive, segment, bytes});
+    if (segment == open_.segment && bytes >= kLargeWriteBytes) end_ = UpToPage(end_);
   }
   return appended;
 }
@@ -70,7 +73,7 @@ absl::Status Appender::Write(bool sync) {
     if (!failure_.ok() && !Sabotaged(log_.rules().write_again)) written_ = 0;
     for (; written_ < extents_.size(); ++written_) {
       Extent& extent = extents_[written_];
-      if (absl::Status status = WriteExtent(extent); !status.ok()) {
+      if (absl::Status status = WriteExtent(extent, sync); !status.ok()) {
         written_ = 0;  // a mending follows, whose own sync of the earlier ones may fail
         return status;
       }
@@ -88,15 +91,16 @@ absl::Status Appender::Write(bool sync) {
 
 // The first write ends with a page, or the kernel would read the rest of it from a reused file. A
 // second one must not zero what has been written behind it since.
-absl::Status Appender::WriteExtent(Extent& extent) {
+absl::Status Appender::WriteExtent(Extent& extent, bool sync) {
   SegmentFiles& files = log_.files();
   absl::Status status;
   if (extent.offset == 0) status = files.Create(extent.file.segment, extent.file.reused);
   if (!status.ok()) return status;
-  const size_t bytes = extent.bytes.size(), end = extent.offset + bytes;
+  const size_t bytes = extent.bytes.size();
   if (!std::exchange(extent.is_padded, true))
-    extent.bytes.resize(bytes + (kFilePageBytes - end % kFilePageBytes) % kFilePageBytes);
-  status = files.Write(extent.file.segment, extent.offset, extent.bytes);
+    extent.bytes.resize(UpToPage(extent.offset + bytes) - extent.offset);
+  status = sync ? files.WriteToSync(extent.file.segment, extent.offset, extent.bytes)
+                : files.Write(extent.file.segment, extent.offset, extent.bytes);
   extent.bytes.resize(bytes);
   return status;
 }

@@ -60,7 +60,7 @@ class Appender {
   };
 
   Extent& ExtentFor(size_t bytes_max);
-  absl::Status WriteExtent(Extent& extent);
+  absl::Status WriteExtent(Extent& extent, bool sync);
 
   ValueLog& log_;
   ValueLog::Begun open_;  // the segment 0: none

@@ -1,12 +1,12 @@
 // What the value log needs of the disk: its segment files, and RocksDB's entries. The server has
-// disk/segment_folder.h and disk/rocks_index.h, and the seeded test a disk that loses writes.
+// directory/segment_folder.h and disk/rocks_index.h, and the seeded test a disk that loses writes.
 //
 // Errors: DataLoss is damage, ResourceExhausted a full disk. Any thread; all calls may block.
 #ifndef KINDRED_VLOG_LOG_DISK_H_
 #define KINDRED_VLOG_LOG_DISK_H_
 
+#include <cstddef>
 #include <cstdint>
-#include <span>
 #include <string>
 #include <string_view>
 
@@ -17,6 +17,10 @@
 
 namespace kindred {
 
+inline constexpr size_t kFilePageBytes = 4096;
+// Behind a write of this size the next begins a page, so that both may bypass the page cache.
+inline constexpr size_t kLargeWriteBytes = 64u << 10;
+
 class SegmentFiles {
  public:
   virtual ~SegmentFiles() = default;
@@ -25,6 +29,10 @@ class SegmentFiles {
   // It may be called again.
   virtual absl::Status Create(uint64_t segment, uint64_t reused) = 0;
   virtual absl::Status Write(uint64_t segment, uint64_t offset, std::string_view bytes) = 0;
+  // The same, where a Sync follows at once.
+  virtual absl::Status WriteToSync(uint64_t segment, uint64_t offset, std::string_view bytes) {
+    return Write(segment, offset, bytes);
+  }
   // After an error, what was written since the last sync may be lost.
   virtual absl::Status Sync(uint64_t segment) = 0;
   // Fills `into`, which has `place.bytes`. DataLoss: the file is missing, or shorter.
@@ -32,7 +40,7 @@ class SegmentFiles {
   // A hint that Read follows.
   virtual void Prefetch(const BodyPlace& /*place*/) {}
   // The next reads of what is not waiting for a sync come from the device.
-  virtual void Uncache(uint64_t /*segment*/) {}
+  virtual void Uncache(uint64_t segment) = 0;
   // With 0 bytes the file is deleted.
   virtual void Truncate(uint64_t segment, uint64_t bytes) = 0;
 };

@@ -6,7 +6,7 @@
 #include <thread>
 #include <utility>
 
-#include "disk/data_directory.h"
+#include "directory/data_directory.h"
 #include "store/header.h"
 #include "store/keys.h"
 #include "tests/fixtures/store_fixture.h"

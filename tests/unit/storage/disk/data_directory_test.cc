@@ -1,4 +1,4 @@
-#include "disk/data_directory.h"
+#include "directory/data_directory.h"
 
 #include <gtest/gtest.h>
 #include <rocksdb/db.h>

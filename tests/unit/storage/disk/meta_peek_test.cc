@@ -1,4 +1,4 @@
-#include "disk/meta_peek.h"
+#include "directory/meta_peek.h"
 
 #include <gtest/gtest.h>
 

@@ -1,10 +1,10 @@
-#include "disk/reserve.h"
+#include "directory/reserve.h"
 
 #include <gtest/gtest.h>
 
 #include <filesystem>
 
-#include "disk/disk_probe.h"
+#include "directory/disk_probe.h"
 #include "tests/unit/common/system/temporary_directory.h"
 
 namespace kindred {

@@ -1,4 +1,4 @@
-#include "disk/successor.h"
+#include "directory/successor.h"
 
 #include <gtest/gtest.h>
 

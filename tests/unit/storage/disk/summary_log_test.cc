@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "disk/data_directory.h"
+#include "directory/data_directory.h"
 #include "tests/unit/common/system/temporary_directory.h"
 
 namespace kindred {

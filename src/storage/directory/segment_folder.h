@@ -1,10 +1,11 @@
-// The segments of the value log, as files `NNNNNN.vlog` in the data directory. They are written and
-// read through the page cache. Within a PageCacheOnly scope (rocks/page_cache_reads.h), a Read that
-// would wait is refused.
+// The segments of the value log, as files `NNNNNN.vlog` in the data directory. They are read
+// through the page cache. Within a PageCacheOnly scope (rocks/page_cache_reads.h), a Read that
+// would wait is refused. A large write of whole pages that is synced at once uses direct I/O, where
+// the file system has it.
 //
 // Threads: any.
-#ifndef KINDRED_DISK_SEGMENT_FOLDER_H_
-#define KINDRED_DISK_SEGMENT_FOLDER_H_
+#ifndef KINDRED_DIRECTORY_SEGMENT_FOLDER_H_
+#define KINDRED_DIRECTORY_SEGMENT_FOLDER_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -31,9 +32,11 @@ class SegmentFolder final : public SegmentFiles {
 
   absl::Status Create(uint64_t segment, uint64_t reused) override;
   absl::Status Write(uint64_t segment, uint64_t offset, std::string_view bytes) override;
+  absl::Status WriteToSync(uint64_t segment, uint64_t offset, std::string_view bytes) override;
   absl::Status Sync(uint64_t segment) override;
   absl::Status Read(const BodyPlace& place, char* into) override;
   void Prefetch(const BodyPlace& place) override;
+  void Uncache(uint64_t segment) override;
   void Truncate(uint64_t segment, uint64_t bytes) override;
 
  private:
@@ -53,4 +56,4 @@ class SegmentFolder final : public SegmentFiles {
 
 }  // namespace kindred
 
-#endif  // KINDRED_DISK_SEGMENT_FOLDER_H_
+#endif  // KINDRED_DIRECTORY_SEGMENT_FOLDER_H_

@@ -1,5 +1,5 @@
-#ifndef KINDRED_DISK_SALVAGE_H_
-#define KINDRED_DISK_SALVAGE_H_
+#ifndef KINDRED_DIRECTORY_SALVAGE_H_
+#define KINDRED_DIRECTORY_SALVAGE_H_
 
 // Makes a data directory that was refused for a damaged log fit to be opened. Each such log is
 // replaced by a copy with all its entries that are whole, also those behind the damage, and is kept
@@ -30,4 +30,4 @@ absl::StatusOr<std::vector<SalvagedLog>> SalvageLogs(const std::string& dir,
 
 }  // namespace kindred
 
-#endif  // KINDRED_DISK_SALVAGE_H_
+#endif  // KINDRED_DIRECTORY_SALVAGE_H_

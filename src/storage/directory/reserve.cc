@@ -1,4 +1,4 @@
-#include "disk/reserve.h"
+#include "directory/reserve.h"
 
 #include <fcntl.h>
 #include <sys/statvfs.h>
@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-#include "disk/disk_probe.h"
+#include "directory/disk_probe.h"
 
 namespace kindred {
 namespace {

@@ -10,8 +10,8 @@
 // So each step can be seen, and what a crash has interrupted goes on. No data is ever deleted.
 //
 // Blocks on the disk. One thread, while neither store is open. An error is a sentence for the user.
-#ifndef KINDRED_DISK_SUCCESSOR_H_
-#define KINDRED_DISK_SUCCESSOR_H_
+#ifndef KINDRED_DIRECTORY_SUCCESSOR_H_
+#define KINDRED_DIRECTORY_SUCCESSOR_H_
 
 #include <string>
 
@@ -40,4 +40,4 @@ void DiscardSuccessor(const std::string& dir);
 
 }  // namespace kindred
 
-#endif  // KINDRED_DISK_SUCCESSOR_H_
+#endif  // KINDRED_DIRECTORY_SUCCESSOR_H_

@@ -1,5 +1,5 @@
-#ifndef KINDRED_DISK_LEFTOVERS_H_
-#define KINDRED_DISK_LEFTOVERS_H_
+#ifndef KINDRED_DIRECTORY_LEFTOVERS_H_
+#define KINDRED_DIRECTORY_LEFTOVERS_H_
 
 // Removes the tables in a directory that are no part of its database, as a compaction leaves them
 // whose process was killed, and the files whose deletion had begun. RocksDB does so when it opens a
@@ -18,4 +18,4 @@ void RemoveLeftovers(const std::string& dir, rocksdb::DB& db,
 
 }  // namespace kindred
 
-#endif  // KINDRED_DISK_LEFTOVERS_H_
+#endif  // KINDRED_DIRECTORY_LEFTOVERS_H_

@@ -1,5 +1,5 @@
-#ifndef KINDRED_DISK_DISK_PROBE_H_
-#define KINDRED_DISK_DISK_PROBE_H_
+#ifndef KINDRED_DIRECTORY_DISK_PROBE_H_
+#define KINDRED_DIRECTORY_DISK_PROBE_H_
 
 // Asks a disk whether it takes writes. Blocks on it. Any thread.
 
@@ -20,4 +20,4 @@ absl::Status ProbeDisk(const std::string& dir, uint64_t bytes);
 
 }  // namespace kindred
 
-#endif  // KINDRED_DISK_DISK_PROBE_H_
+#endif  // KINDRED_DIRECTORY_DISK_PROBE_H_

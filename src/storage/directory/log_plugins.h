@@ -1,6 +1,6 @@
 // What RocksDB has to do for the value log.
-#ifndef KINDRED_DISK_LOG_PLUGINS_H_
-#define KINDRED_DISK_LOG_PLUGINS_H_
+#ifndef KINDRED_DIRECTORY_LOG_PLUGINS_H_
+#define KINDRED_DIRECTORY_LOG_PLUGINS_H_
 
 #include <rocksdb/db.h>
 #include <rocksdb/env.h>
@@ -31,4 +31,4 @@ absl::StatusOr<std::unique_ptr<rocksdb::WalFilter>> CutAtMissingBody(const std::
 
 }  // namespace kindred
 
-#endif  // KINDRED_DISK_LOG_PLUGINS_H_
+#endif  // KINDRED_DIRECTORY_LOG_PLUGINS_H_

@@ -1,10 +1,11 @@
-#include "disk/segment_folder.h"
+#include "directory/segment_folder.h"
 
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <cerrno>
 #include <charconv>
@@ -20,6 +21,10 @@ namespace {
 
 // Without a sync, the kernel is told to write each such piece, or the next sync would take long.
 constexpr uint64_t kWrittenBackBytes = 1u << 20;
+
+struct alignas(kFilePageBytes) AlignedBytes {
+  std::array<char, size_t{2} << 20> bytes;
+};
 
 }  // namespace
 
@@ -111,7 +116,7 @@ absl::Status SegmentFolder::Write(uint64_t segment, uint64_t offset, std::string
   const std::shared_ptr<File> file = Open(segment, O_CREAT);
   if (file == nullptr) return ErrorOf("open", segment);
   const uint64_t from = file->written_back, until = offset / kWrittenBackBytes * kWrittenBackBytes;
-  if (file->is_dirty.exchange(true) && until > from) {
+  if (file->is_dirty.exchange(true) && until > from && !bytes.empty()) {
     sync_file_range(file->descriptor, static_cast<off_t>(from), static_cast<off_t>(until - from),
                     SYNC_FILE_RANGE_WRITE);
     file->written_back = until;
@@ -125,6 +130,26 @@ absl::Status SegmentFolder::Write(uint64_t segment, uint64_t offset, std::string
   }
   file->end = offset;
   return {};
+}
+
+// What a direct write does not take goes through the page cache, which also reports the error.
+absl::Status SegmentFolder::WriteToSync(uint64_t segment, uint64_t offset, std::string_view bytes) {
+  if (bytes.size() < kLargeWriteBytes || offset % kFilePageBytes != 0 ||
+      bytes.size() % kFilePageBytes != 0)
+    return Write(segment, offset, bytes);
+  const int descriptor = open(PathOf(segment).c_str(), O_WRONLY | O_DIRECT | O_CLOEXEC);
+  if (descriptor < 0) return Write(segment, offset, bytes);
+  const File direct(descriptor);
+  thread_local const auto aligned = std::make_unique<AlignedBytes>();
+  while (!bytes.empty()) {
+    const size_t piece = bytes.copy(aligned->bytes.data(), aligned->bytes.size());
+    if (pwrite(descriptor, aligned->bytes.data(), piece, static_cast<off_t>(offset)) !=
+        static_cast<ssize_t>(piece))
+      break;
+    bytes.remove_prefix(piece);
+    offset += piece;
+  }
+  return Write(segment, offset, bytes);
 }
 
 absl::Status SegmentFolder::Sync(uint64_t segment) {
@@ -159,6 +184,11 @@ void SegmentFolder::Prefetch(const BodyPlace& place) {
     posix_fadvise(file->descriptor, static_cast<off_t>(place.offset),
                   static_cast<off_t>(place.bytes), POSIX_FADV_WILLNEED);
   }
+}
+
+void SegmentFolder::Uncache(uint64_t segment) {
+  if (const std::shared_ptr<File> file = Open(segment))
+    posix_fadvise(file->descriptor, 0, 0, POSIX_FADV_DONTNEED);
 }
 
 // A file that stays is found by the next start.

@@ -1,4 +1,4 @@
-#include "disk/disk_probe.h"
+#include "directory/disk_probe.h"
 
 #include <fcntl.h>
 #include <fmt/format.h>

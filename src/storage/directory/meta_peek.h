@@ -1,5 +1,5 @@
-#ifndef KINDRED_DISK_META_PEEK_H_
-#define KINDRED_DISK_META_PEEK_H_
+#ifndef KINDRED_DIRECTORY_META_PEEK_H_
+#define KINDRED_DIRECTORY_META_PEEK_H_
 
 // What can be read of the column `meta` of a closed database, whatever else is damaged. Blocks on
 // the disk, and changes nothing. Any thread.
@@ -21,4 +21,4 @@ rocksdb::Status ReadWholeOfMeta(const std::string& dir, std::vector<Entry>* entr
 
 }  // namespace kindred
 
-#endif  // KINDRED_DISK_META_PEEK_H_
+#endif  // KINDRED_DIRECTORY_META_PEEK_H_

@@ -1,4 +1,4 @@
-#include "disk/leftovers.h"
+#include "directory/leftovers.h"
 
 #include <rocksdb/metadata.h>
 

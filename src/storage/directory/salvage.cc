@@ -1,4 +1,4 @@
-#include "disk/salvage.h"
+#include "directory/salvage.h"
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -9,7 +9,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "disk/data_directory.h"
+#include "directory/data_directory.h"
 #include "wal/log_reader.h"
 #include "wal/log_writer.h"
 

@@ -1,4 +1,4 @@
-#include "disk/data_directory.h"
+#include "directory/data_directory.h"
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -11,11 +11,11 @@
 #include <utility>
 
 #include "base/upgrade.h"
-#include "disk/disk_probe.h"
-#include "disk/leftovers.h"
-#include "disk/log_plugins.h"
-#include "disk/meta_peek.h"
-#include "disk/reserve.h"
+#include "directory/disk_probe.h"
+#include "directory/leftovers.h"
+#include "directory/log_plugins.h"
+#include "directory/meta_peek.h"
+#include "directory/reserve.h"
 #include "rocks/tables_alone.h"
 #include "store/keys.h"
 #include "system/log.h"

@@ -1,5 +1,5 @@
-#ifndef KINDRED_DISK_DATA_DIRECTORY_H_
-#define KINDRED_DISK_DATA_DIRECTORY_H_
+#ifndef KINDRED_DIRECTORY_DATA_DIRECTORY_H_
+#define KINDRED_DIRECTORY_DATA_DIRECTORY_H_
 
 // Opens the RocksDB database in a node's data directory, or says in one sentence why not and what
 // to do. What it opens is Kindred's, in a format that this version knows, and locked against other
@@ -85,4 +85,4 @@ void CloseDatabase(OpenDatabase* database);
 
 }  // namespace kindred
 
-#endif  // KINDRED_DISK_DATA_DIRECTORY_H_
+#endif  // KINDRED_DIRECTORY_DATA_DIRECTORY_H_

@@ -1,5 +1,5 @@
-#ifndef KINDRED_DISK_RESERVE_H_
-#define KINDRED_DISK_RESERVE_H_
+#ifndef KINDRED_DIRECTORY_RESERVE_H_
+#define KINDRED_DIRECTORY_RESERVE_H_
 
 // A file in the data directory that only takes up room: 32 MiB, or an eighth of a small disk. Other
 // programs may fill the disk to its last byte. Then the file is given up, so that the database can
@@ -26,4 +26,4 @@ absl::Status ProbeDiskOrGiveUpReserve(const std::string& dir, uint64_t bytes);
 
 }  // namespace kindred
 
-#endif  // KINDRED_DISK_RESERVE_H_
+#endif  // KINDRED_DIRECTORY_RESERVE_H_

@@ -1,4 +1,4 @@
-#include "disk/log_plugins.h"
+#include "directory/log_plugins.h"
 
 #include <rocksdb/file_system.h>
 #include <rocksdb/merge_operator.h>
@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "disk/segment_folder.h"
+#include "directory/segment_folder.h"
 #include "rocks/index_deletions.h"
 #include "system/log.h"
 #include "vlog/recovery.h"

@@ -1,12 +1,12 @@
-#include "disk/successor.h"
+#include "directory/successor.h"
 
 #include <filesystem>
 #include <system_error>
 #include <vector>
 
-#include "disk/data_directory.h"
-#include "disk/disk_probe.h"
-#include "disk/reserve.h"
+#include "directory/data_directory.h"
+#include "directory/disk_probe.h"
+#include "directory/reserve.h"
 #include "fmt/format.h"
 
 namespace kindred {
