@@ -41,7 +41,7 @@ set(KINDRED_LONG
   console:*a_repair_shows*,*a_joining_node*
   convergence:*after_a_leave,*after_a_join,*primary_has_died,*catches_up*,*frequent_comparisons
   disasters:*two_restored*,*lacks_pages*,*false_alarm*,*on_request,*runbook*,*under_load*,*of_five*
-  disk_faults:*each_second,*errors_stay,*interrupted,*quota,*all_but_the_log,*cannot_be_read*,*all_but_the_value_log,*new_segment
+  disk_faults:*each_second,*errors_stay,*interrupted,*quota,*all_but_the_log,*cannot_be_read*,*all_but_the_value_log,*new_segment,*without_syncs
   disk_full:*filled_by_writes,*after_a_crash,*killed_compaction*,*others_have_filled*
   eviction:*replicas_agree*
   exactly_once:*fifty*,*full_frames*
@@ -89,6 +89,6 @@ set(KINDRED_LONG
   succession:*a_deep_repair*,*while_clients_write,*not_a_second_one,*another_node_is_away,*a_segment*
   tools:*looks_at_the_keys,*cli_measures,*inserts_masses,*benchmark_runs*
   transaction_limits:*is_linear
-  value_log:*_many_*,*so_is*,*does_not_cut*,*passes_over*,*have_filled*,*is_cancelled,*steady*,*huge*
+  value_log:*_many_*,*syncs_fail*,*so_is*,*does_not_cut*,*passes_over*,*have_filled*,*is_cancelled,*steady*,*huge*
   wide_commands:*every_kind*,*starved*
   unread_replies:*slow_reader*,*by_tls,*transactions_and_mget)

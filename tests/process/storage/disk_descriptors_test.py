@@ -21,7 +21,7 @@ class FewFiles(Server):
 
 def test_clients_get_what_the_store_leaves(directory):
     server = FewFiles(ALLOWED, os.path.join(directory, "node"), free_port(),
-                      "--request-timeout-ms", 10_000).start().wait_ready()
+                      "--request-timeout-ms", 10_000, "--cache-bytes", "32mb").start().wait_ready()
     maxclients = int(info(server, "clients")["maxclients"])
     print(f"    {ALLOWED} open files, {maxclients} clients")
     assert 50 <= maxclients < ALLOWED
@@ -39,11 +39,11 @@ def test_clients_get_what_the_store_leaves(directory):
             assert "max number of clients" in str(error) or not isinstance(error, ReplyError), error
             client.close()
     assert len(clients) == maxclients and refused == ALLOWED - maxclients
-    # Beyond several memtables, each of which brings a new log and new tables.
-    value = os.urandom(10_000)
+    # Beyond several memtables, each of which brings a new log and new tables, and many segments.
+    small, large = os.urandom(900), os.urandom(10_000)
     for number in range(250):
         replies = clients[number % len(clients)].pipeline(
-            [("set", f"key:{number}:{n}", value) for n in range(100)])
+            [("set", f"key:{number}:{n}", small if n % 3 else large) for n in range(150)])
         assert set(replies) == {"OK"}, (number, replies[-1])
     assert "disk failure" not in server.log_text()
 

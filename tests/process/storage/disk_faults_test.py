@@ -139,6 +139,10 @@ def test_one_write_to_the_value_log_that_fails(directory):
     once(directory, "write", "EIO", ".vlog", value_bytes=LARGE_BYTES)
 
 
+def test_one_write_to_the_value_log_that_fails_without_syncs(directory):
+    once(directory, "write", "EIO", ".vlog", "--appendfsync", "no", value_bytes=LARGE_BYTES)
+
+
 def test_a_disk_that_has_room_for_all_but_the_value_log(directory):
     disk = FaultyDisk(directory)
     survives(disk.server(directory, *TIMEOUT),

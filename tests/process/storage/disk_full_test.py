@@ -181,12 +181,20 @@ def test_a_disk_that_is_filled_by_writes(directory):
             assert all(client("get", key) == value for key, value in acked.items())
 
 
-def test_a_full_disk_can_be_emptied_after_a_crash(directory):
+def test_a_disk_full_of_small_values_can_be_emptied_after_a_crash(directory):
+    empty_after_a_crash(directory, 900)
+
+
+def test_a_disk_full_of_large_values_can_be_emptied_after_a_crash(directory):
+    empty_after_a_crash(directory, 4000)
+
+
+def empty_after_a_crash(directory, value_bytes):
     with small_disk(directory) as disk, server_on(disk) as server:
         number = 0
         with server.client() as client:
             while not is_refused(client):
-                client.pipeline([("set", f"key:{number + n}", os.urandom(4000))
+                client.pipeline([("set", f"key:{number + n}", os.urandom(value_bytes))
                                  for n in range(200)])
                 number += 200
             reply, _ = timed(client, "set", "k", "v")
@@ -195,7 +203,7 @@ def test_a_full_disk_can_be_emptied_after_a_crash(directory):
         server.kill()
         server.start().wait_ready()
         with server.client() as client:
-            assert client("strlen", "key:1") == 4000
+            assert client("strlen", "key:1") == value_bytes
             print(f"    {number} keys, {disk.free_bytes() // MIB} MiB are free")
             keys = client("dbsize")
             deleted = client.pipeline([("del", f"key:{n}") for n in range(number)])

@@ -248,6 +248,22 @@ def test_the_log_is_cut_at_the_first_body_that_is_lost(directory):
             server.kill()
 
 
+def test_moves_whose_writes_or_syncs_fail_lose_nothing(directory):
+    disk, server = faulty_node(directory)
+    turns = {}
+    for turn, call in enumerate(("sync", "write")):
+        keys = range(turn * 1000, (turn + 1) * 1000)
+        put(server.start().wait_ready(), keys)
+        turns.update({key: None if key % 5 else 0 for key in keys})
+        disk.fail(call, errno.EIO, times=3, files=".vlog")  # from now on only the reclaimer writes
+        assert set(send(server, [("del", key) for key in keys if key % 5])) == {1}
+        wait_until(lambda: figure(server, "value_log_dead_bytes") < 400 * VALUE_BYTES, 60,
+                   "the space comes back")
+        disk.end()
+        server.kill()
+    assert not wrong_keys(server.start().wait_ready(), turns)
+
+
 def stopped_with_values(directory, name="node"):
     """Key 0 was overwritten, and key 1 deleted. The write-ahead log has none of the writes."""
     server = node(directory, name=name).start().wait_ready()
