@@ -19,6 +19,8 @@ from faulty_network import RELAY_HOST, RelayedCluster, SitesCluster  # noqa: E40
 from flood import flood  # noqa: E402
 from kindred import Cluster, Server, free_port, info, run, wait_until  # noqa: E402
 from load import Load  # noqa: E402
+from outages import tool  # noqa: E402
+from released_data import give_released_data  # noqa: E402
 
 MARKUP = "<img src=x onerror=alert(1)><script>alert(2)</script>"
 STATES = "#nodes .badge"
@@ -81,6 +83,25 @@ def test_a_store_that_is_behind_shows_it(directory):
                        what=note)
         disk.end()
         console.wait_for(STATES, ["Alive"])
+
+
+def test_a_migration_shows_what_is_left(directory):
+    if reason := why_no_faults():
+        raise unittest.SkipTest(reason)
+    disk = FaultyDisk(directory)
+    server = give_released_data(disk.server(directory), "eda40d59").start().wait_ready()
+    disk.fail("hang", errno.EAGAIN, files=".blob")
+    with Console(server) as console:
+        def is_shown():
+            return any(re.search(r"to its value log\s*\S+ \w+ left", text)
+                       for text in console.texts("#activity"))
+
+        console.wait_for(STATES, ["Alive"])
+        assert not is_shown()
+        tool("finalize", server)
+        wait_until(is_shown)
+        disk.end()
+        wait_until(lambda: not is_shown(), 30.0)
 
 
 def test_the_overview_follows_a_node_that_is_killed_and_comes_back(directory):
