@@ -96,7 +96,10 @@ static ssize_t write_at(int file, const void* bytes, size_t size, off_t offset) 
   pthread_mutex_lock(&undo_mutex);
   *undo = (struct Undo){.earlier = unsynced, .number = ++writes, .offset = offset, .size = size};
   strcpy(undo->path, path);
-  syscall(SYS_pread64, file, undo->bytes, size, offset);
+  /* `file` may have O_DIRECT, which wants an aligned buffer. */
+  const int plain = (int)syscall(SYS_openat, AT_FDCWD, path, O_RDONLY | O_CLOEXEC);
+  syscall(SYS_pread64, plain, undo->bytes, size, offset);
+  syscall(SYS_close, plain);
   unsynced = undo;
   const ssize_t written = syscall(SYS_pwrite64, file, bytes, size, offset);
   pthread_mutex_unlock(&undo_mutex);

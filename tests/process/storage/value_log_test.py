@@ -61,9 +61,9 @@ def put(server, keys, turn=0):
 
 def wrong_keys(server, turns):
     """`turns`: key -> the turn in which it was put last, or None if it is deleted."""
-    found = send(server, [("get", key) for key in turns])
-    return [key for (key, turn), its in zip(turns.items(), found)
-            if its != (None if turn is None else value(key, turn))]
+    with server.client() as client:
+        return [key for key, turn in turns.items()
+                if client("get", key) != (None if turn is None else value(key, turn))]
 
 
 class Writer:
@@ -126,9 +126,8 @@ class Writer:
         """The keys are as they were after some change, and not before the last acknowledged one.
         Goes on from there, and returns how many acknowledged changes are lost."""
         at_least = self.acknowledged if at_least is None else at_least
-        self.values = dict(zip(self.keys, send(server, [("get", key) for key in self.keys])))
-        errors = {key: its for key, its in self.values.items() if isinstance(its, ReplyError)}
-        assert not errors, errors
+        with server.client() as client:  # The first that cannot be read ends the test.
+            self.values = {key: client("get", key) for key in self.keys}
         found = {key: self._digest(its) for key, its in self.values.items()}
         differing = {key for key in self.keys if found[key] != self.first[key]}
         fewest, kept = None, None
