@@ -5,7 +5,7 @@ It loads the values, sends four GETs to a SET at a fixed rate, overwrites random
 can, sends that mix again, and then the mix as fast as it can.
 
 Bytes written are those of the whole device, so nothing else should write to it.
-Values cannot be compressed. All is on the loopback address, and is gone when the script ends.
+All is on the loopback address, and is gone when the script ends.
 """
 
 import argparse
@@ -22,7 +22,7 @@ from collections.abc import Iterator
 sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "process/lib"))
 import kindred  # noqa: E402  (the path has to be set first)
 from disk import LOAD, device_bytes, head, row  # noqa: E402
-from servers import Kvrocks  # noqa: E402
+from servers import Kvrocks, redis_cluster  # noqa: E402
 
 MIX = ("--mix", "4 GET __prefix____rand_int__", "--mix", "1 SET __prefix____rand_int__ __value__")
 
@@ -54,34 +54,41 @@ def listens(port: int) -> bool:
 
 
 @contextlib.contextmanager
-def started(folder: str, options: argparse.Namespace) -> Iterator[tuple[list[int], list[int]]]:
-    """The ports and the process ids."""
+def started(folder: str, options: argparse.Namespace) -> Iterator[tuple[list[str], list[int]]]:
+    """The targets of kindred_load, and the process ids."""
     port = kindred.free_port()
     if options.program:
         with subprocess.Popen([options.program, str(port), folder]) as process:
             try:
                 kindred.wait_until(lambda: listens(port))
-                yield [port], [process.pid]
+                yield [str(port)], [process.pid]
             finally:
                 process.kill()
     elif options.kvrocks:
         server = Kvrocks(f"{folder}/kvrocks", port, "--rocksdb.enable_blob_files", "yes",
                          "--rocksdb.write_options.sync", "yes").start().wait_ready()
-        yield [server.port], [server.pid]
+        yield [str(server.port)], [server.pid]
+    elif options.peer:
+        group = redis_cluster(folder, 0)
+        yield ([f"{port}={prefix}" for port, prefix in group.endpoints],
+               [each.pid for each in group.servers])
     else:
         cluster = kindred.Cluster(folder, options.nodes, (
             "--cache-bytes", options.cache_bytes, "--appendfsync", options.appendfsync)).start()
-        yield [each.port for each in cluster], [each.pid for each in cluster]
+        yield [str(each.port) for each in cluster], [each.pid for each in cluster]
 
 
-def measure(folder: str, ports: list[int], pids: list[int], options: argparse.Namespace) -> None:
-    keys = int(options.gigabytes * 1e9 / options.value_bytes)
+def measure(folder: str, ports: list[str], pids: list[int], options: argparse.Namespace) -> None:
+    prefixes = ports if options.peer else ports[:1]
+    keys = int(options.gigabytes * 1e9 / options.value_bytes / len(prefixes))
+    flags = [*(() if options.compressible else ("--random-values",)),
+             *(("--wait", "waitaof") if options.peer else ())]
 
-    def step(name: str, *words: object, targets: list[int] = ports) -> None:
+    def step(name: str, *words: object, targets: list[str] = ports) -> None:
         written, cpu = device_bytes(folder), cpu_seconds(pids)
         result = json.loads(subprocess.check_output([str(word) for word in (
-            LOAD, "--keys", keys, "--value-bytes", options.value_bytes, "--random-values",
-            *(("--zipf",) if options.zipf else ()), *words, *targets)]))
+            LOAD, "--keys", keys, "--value-bytes", options.value_bytes, *flags, *words,
+            *targets)]))
         assert result["misses"] == 0, "keys are missing"
         is_mix = "write_p99_ms" in result
         stored = result["operations"] * options.value_bytes / (5 if is_mix else 1)
@@ -90,12 +97,12 @@ def measure(folder: str, ports: list[int], pids: list[int], options: argparse.Na
             f"{result.get('write_p99_ms', result['p99_ms']):.1f}",
             f"{(cpu_seconds(pids) - cpu) / result['operations'] * 1e6:.0f}",
             f"{(device_bytes(folder) - written) / stored:.2f}",
-            f"{space / len(pids) / keys / options.value_bytes:.2f}")
+            f"{space / options.gigabytes / 1e9:.2f}")
 
-    seconds = ("--seconds", options.seconds)
+    seconds = ("--seconds", options.seconds, *(("--zipf",) if options.zipf else ()))
     head("", "op/s", "MB/s of SETs", "p99 of SET, ms", "CPU, µs an op", "written per byte",
          "space per byte")
-    step("loading", "--command", "set", "--fill", targets=ports[:1])
+    step("loading", "--command", "set", "--fill", targets=prefixes)
     step("mix", *MIX, "--rate", options.rate, *seconds)
     for _ in range(options.rounds):
         step("overwriting", "--command", "set", *seconds)
@@ -113,11 +120,13 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=4, help="of overwriting")
     parser.add_argument("--rate", type=int, default=10_000, help="of the mix, a second")
     parser.add_argument("--zipf", action="store_true", help="some keys are far more popular")
+    parser.add_argument("--compressible", action="store_true", help="values; else they are random")
     parser.add_argument("--memory", type=float, help="leaves only so many GB of the machine's free")
     parser.add_argument("--cache-bytes", default="33%")
     parser.add_argument("--appendfsync", default="always")
     parser.add_argument("--nodes", type=int, default=1)
     parser.add_argument("--kvrocks", action="store_true", help="$KVROCKS, with blob files, synced")
+    parser.add_argument("--peer", action="store_true", help="a cluster of $PEER, with WAITAOF")
     parser.add_argument("--program", help="another server, which takes a port and a folder")
     options = parser.parse_args()
     with kindred.temporary_directory() as folder, contextlib.suppress(KeyboardInterrupt), (

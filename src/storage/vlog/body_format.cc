@@ -5,6 +5,7 @@
 #include <cstring>
 
 #include "base/bytes.h"
+#include "base/crc64.h"
 #include "base/hash.h"
 
 namespace kindred {
@@ -27,11 +28,11 @@ bool AppendCompressed(std::string_view body, std::string* out) {
 
 }  // namespace
 
-void EncodeBody(std::string_view key, std::string_view body, std::string* out) {
+void EncodeBody(std::string_view key, std::string_view body, std::string* out, bool may_compress) {
   const size_t from = out->size();
-  if (!AppendCompressed(body, out)) out->append(body);
+  if (!may_compress || !AppendCompressed(body, out)) out->append(body);
   out->append(key);
-  ByteWriter(out).U64(Hash64(std::string_view(*out).substr(from)));
+  ByteWriter(out).U64(Crc64(std::string_view(*out).substr(from)));
 }
 
 void TogglePlace(const BodyPlace& place, const LogRules& rules, std::span<char> bytes) {
@@ -47,7 +48,7 @@ bool IsWholeBody(std::string_view key, std::string_view stored) {
   if (stored.size() < kChecksumBytes) return false;
   const std::string_view checked = stored.substr(0, stored.size() - kChecksumBytes);
   return checked.ends_with(key) &&
-         ByteReader(stored.substr(checked.size())).U64() == Hash64(checked);
+         ByteReader(stored.substr(checked.size())).U64() == Crc64(checked);
 }
 
 bool DecodeBody(std::string_view key, size_t value_bytes, size_t from, std::string* bytes) {

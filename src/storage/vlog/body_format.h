@@ -3,9 +3,9 @@
 //   stored := payload key checksum:u64
 //
 // The payload is the body, in LZ4's block format if it is shorter than the locator's `value_bytes`.
-// The checksum is Hash64 of all before it, xor a hash of the place. A place never recurs, so what a
-// reused file still holds is no body. The payload is first, so that a read does not have to move
-// it.
+// The checksum is the CRC-64 of all before it, xor a hash of the place. A place never recurs, so
+// what a reused file still holds is no body. The payload is first, so that a read does not have to
+// move it.
 //
 // Pure functions, any thread.
 #ifndef KINDRED_VLOG_BODY_FORMAT_H_
@@ -27,7 +27,8 @@ inline size_t StoredBytesMax(std::string_view key, std::string_view body) {
 }
 
 // Appends it with a checksum that has no place yet.
-void EncodeBody(std::string_view key, std::string_view body, std::string* out);
+void EncodeBody(std::string_view key, std::string_view body, std::string* out,
+                bool may_compress = true);
 // Puts the place into the checksum of the body with which `bytes` ends, or takes it out again.
 void TogglePlace(const BodyPlace& place, const LogRules& rules, std::span<char> bytes);
 // REQUIRES, for both: the place has been taken out

@@ -134,12 +134,21 @@ bool Placer::ChangeBody(const Batch::Change& change, Placed* placed) {
     touched.has_old_body = true;
   Release(touched, placed);
   if (change.what == Batch::What::kPut && !touched.header.empty()) {
-    const auto encode = [&](std::string* out) { EncodeBody(change.key, change.value, out); };
-    touched.locator = {appender_.Add(change.key, StoredBytesMax(change.key, change.value), encode),
-                       change.value.size()};
+    touched.locator = {Append(change.key, change.value), change.value.size()};
     placed->body_bytes += change.value.size();
   }
   return touched.is_changed = true;
+}
+
+// Where many bodies in a row did not shrink, only a sample is tried, until one does.
+BodyPlace Placer::Append(std::string_view key, std::string_view body) {
+  constexpr uint64_t kManyInRow = 64, kSampledOneIn = 7;
+  const bool tries = uncompressed_ < kManyInRow || uncompressed_ % kSampledOneIn == 0;
+  const size_t bytes_max = StoredBytesMax(key, body);
+  const BodyPlace place =
+      appender_.Add(key, bytes_max, [&](std::string* out) { EncodeBody(key, body, out, tries); });
+  uncompressed_ = place.bytes < bytes_max ? 0 : uncompressed_ + 1;
+  return place;
 }
 
 void Placer::Release(Touched& touched, Placed* placed) {

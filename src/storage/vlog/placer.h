@@ -90,6 +90,7 @@ class Placer {
   void MakeMove(const LogWork::Move& move, Placed* placed);
   bool ChangeHeader(const Batch::Change& change);
   bool ChangeBody(const Batch::Change& change, Placed* placed);
+  BodyPlace Append(std::string_view key, std::string_view body);
   static void Release(Touched& touched, Placed* placed);
   void RemoveEmptied(Placed* placed);
 
@@ -100,6 +101,7 @@ class Placer {
   absl::flat_hash_map<std::string_view, size_t> by_key_;
   std::vector<uint64_t> sealed_;   // by this commit
   std::vector<uint64_t> emptied_;  // they wait for a sync
+  uint64_t uncompressed_ = 0;      // bodies in a row
   bool is_synced_ = true;          // the last commit
 };
 
