@@ -20,8 +20,8 @@ inline constexpr char kLogColumnName[] = "value-log";
 rocksdb::ColumnFamilyDescriptor MakeLogColumn(rocksdb::ColumnFamilyOptions small);
 
 // `base`, but each sync of a write-ahead log calls `sync_bodies` first, on any thread. A flush
-// syncs the logs before it writes a table (DBImpl::SyncClosedLogs), so no table is ahead of its
-// bodies either.
+// syncs the logs before it writes a table (DBImpl::SyncClosedLogs, or SyncClosedWals in 9.10), so
+// no table is ahead of its bodies either.
 std::unique_ptr<rocksdb::Env> WithBodiesSyncedFirst(rocksdb::Env& base,
                                                     std::function<rocksdb::Status()> sync_bodies);
 

@@ -157,9 +157,10 @@ CommitThread::CommitThread(Database& database, StoredKeys& stored_keys, Reclaime
   database_.SyncBodiesBy([this] { return AsRocksStatus(placer_.SyncWritten()); });
 }
 
-void CommitThread::Start(CommitListeners listeners) {
+void CommitThread::Start(CommitListeners listeners, std::function<double()> log_pressure) {
   CHECK(!thread_.joinable());
   listeners_ = std::move(listeners);
+  log_pressure_ = std::move(log_pressure);
   database_.OnFailure([this] { queue_.Wake(); });
   thread_ = std::thread([this] { Run(); });
 }
@@ -271,7 +272,7 @@ void CommitThread::Throttle(size_t written_bytes) {
     pressure_due_ = now + kPressureEvery;
     unmeasured_bytes_ = 0;
     const double pressure =
-        std::max({database_.Pressure(), reclaimer_.pressure(), log_pressure_.load()});
+        std::max({database_.Pressure(), reclaimer_.pressure(), log_pressure_()});
     throttle_.SetPressure(pressure);
     database_.pace().set_throttled(pressure > 0);
   }

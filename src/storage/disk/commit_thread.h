@@ -72,7 +72,8 @@ class CommitThread {
                const RocksSettings& settings, SummaryLogs logs);
   ~CommitThread() { Stop(); }
 
-  void Start(CommitListeners listeners);
+  // `log_pressure`: see LogReclaimThread::Pressure.
+  void Start(CommitListeners listeners, std::function<double()> log_pressure);
   // Writes what is queued, a snapshot of the counts, and syncs; gives up soon if the disk fails.
   void Stop();
 
@@ -80,7 +81,6 @@ class CommitThread {
   // For the reclaimers. Neither waits for room in the queue. The sequence is durable with the work.
   uint64_t Submit(LogWork work);
   bool WriteAgain(std::vector<Rewrite> rewrites);  // see RewriteAll
-  void set_log_pressure(double pressure) { log_pressure_ = pressure; }
 
   uint64_t last_sequence() const { return queue_.last_sequence(); }
   uint64_t durable() const { return durable_.load(std::memory_order_acquire); }
@@ -136,7 +136,6 @@ class CommitThread {
   std::atomic<AppendFsync> wanted_fsync_{settings_.fsync};
   std::atomic<bool> healthy_{true};
   std::atomic<bool> is_damaged_{false};
-  std::atomic<double> log_pressure_{0};
 
   mutable Mutex mutex_;
   std::condition_variable_any announced_;
@@ -147,6 +146,7 @@ class CommitThread {
   // Of the commit thread.
   AppendFsync fsync_ = settings_.fsync;
   CommitListeners listeners_;
+  std::function<double()> log_pressure_;
   SummaryLogs logs_;
   Placer placer_;
   bool is_finalized_ = false;           // `meta` has a finalized format
@@ -159,7 +159,7 @@ class CommitThread {
   TimePoint gathering_since_{};            // counted from here
   TimePoint sync_due_ = TimePoint::max();  // when what was written without a sync gets one
   bool all_synced_ = true;
-  bool is_writing_ = false;  // batch_
+  bool is_writing_ = false;                    // batch_
   std::vector<rocksdb::WriteBatch> unsynced_;  // what was announced and is to be synced in a while
   size_t unsynced_bytes_ = 0;
   TimePoint pressure_due_{};     // when the pressure is measured again,

@@ -29,6 +29,7 @@ constexpr size_t kRemovedListingsMax = 256;
 
 LogReclaimThread::LogReclaimThread(Deps deps)
     : deps_(std::move(deps)), policy_(deps_.memtable_bytes), reclaimer_(deps_.log) {
+  std::lock_guard lock(mutex_);
   Measure();
 }
 
@@ -57,14 +58,18 @@ bool LogReclaimThread::Sleep(Clock::duration time) {
   return !stops_;
 }
 
+double LogReclaimThread::Pressure() {
+  std::lock_guard lock(mutex_);
+  if (Clock::now() >= measure_at_) Measure();
+  return policy_.Pressure();
+}
+
 void LogReclaimThread::Run() {
   rocksdb::SetPerfLevel(rocksdb::kDisable);
   for (Clock::duration rest{}; Sleep(rest);) {
-    if (reclaimer_.victim() == 0 || Clock::now() >= measure_at_) Measure();
+    Plan();
     rest = Reclaim();
-    const Clock::duration after_cut = DeleteSurplus();
-    if (deleting_.number != 0 || after_cut > Clock::duration()) rest = after_cut;
-    deps_.commits.set_log_pressure(policy_.Pressure());
+    if (const std::optional<Clock::duration> after_cut = DeleteSurplus()) rest = *after_cut;
   }
 }
 
@@ -72,50 +77,68 @@ void LogReclaimThread::Measure() {
   const Clock::time_point now = Clock::now();
   measure_at_ = now + kLogMeasuredEvery;
   ValueLog::Survey survey = deps_.log.Look();
-  if (now >= measure_space_at_ && (!survey.segments.empty() || survey.spare_bytes != 0)) {
-    space_ = deps_.space();  // which lists the directory
+  const uint64_t unused = survey.retired_bytes + survey.spare_bytes + deleting_bytes_;
+  figures_ = {unused, survey.live_bytes, survey.dead_bytes + unused, 0, moved_bytes_};
+  for (const ValueLog::Segment& each : survey.segments) figures_.file_bytes += each.bytes;
+  policy_.Update(std::move(survey), space_, moved_bytes_, now);
+  figures_.debt_bytes = policy_.overdue_bytes();
+}
+
+void LogReclaimThread::Plan() {
+  const Clock::time_point now = Clock::now();
+  if (now >= retry_at_) passed_over_.clear();
+  std::optional<LogPolicy::Space> space;
+  if (now >= measure_space_at_) {
+    space = deps_.space();  // which lists the directory
     measure_space_at_ = now + kIdleLogMeasuredEvery;
   }
-  const uint64_t unused = survey.retired_bytes + survey.spare_bytes + deleting_.bytes;
-  ValueLogFigures figures{unused, survey.live_bytes, survey.dead_bytes + unused, 0, moved_bytes_};
-  for (const ValueLog::Segment& each : survey.segments) figures.file_bytes += each.bytes;
-  policy_.Update(std::move(survey), space_, moved_bytes_, now);
-  figures.debt_bytes = policy_.overdue_bytes();
-  if (policy_.PinsTooMuch()) deps_.database.CancelSnapshots();
-  if (now >= retry_at_) passed_over_.clear();
+  bool pins_too_much = false;
+  {
+    std::lock_guard lock(mutex_);
+    space_ = space.value_or(space_);
+    if (reclaimer_.victim() == 0 || now >= measure_at_) Measure();
+    if (reclaimer_.victim() == 0) victim_ = policy_.ChooseVictim(passed_over_);
+    urgency_ = policy_.Urgency();
+    is_idle_ = policy_.is_idle();
+    spare_bytes_kept_ = policy_.SpareBytesKept(deps_.log.segment_bytes());
+    paces_deletions_ = policy_.PacesDeletions();
+    pins_too_much = policy_.PinsTooMuch();
+  }
+  if (pins_too_much) deps_.database.CancelSnapshots();
+}
+
+void LogReclaimThread::DropDebt() {
   std::lock_guard lock(mutex_);
-  figures_ = figures;
+  policy_.DropDebt();
 }
 
 LogReclaimThread::Clock::duration LogReclaimThread::Reclaim() {
   if (!deps_.commits.healthy()) return kIdleLogMeasuredEvery;
   if (reclaimer_.victim() != 0) return Step();
-  const ValueLog::Segment victim = policy_.ChooseVictim(passed_over_);
-  if (victim.is_open) {
+  if (victim_.is_open) {
     Submit(reclaimer_.SealAll());
     AwaitSubmitted();
     return kLogMeasuredEvery;
   }
-  if (victim.number != 0) {
-    reclaimer_.Begin(victim);
+  if (victim_.number != 0) {
+    reclaimer_.Begin(victim_);
     return Step();
   }
-  policy_.DropDebt();
-  if (removed_ > 0 && policy_.is_idle()) removed_ = kRemovedListingsMax;
+  DropDebt();
+  if (removed_ > 0 && is_idle_) removed_ = kRemovedListingsMax;
   const auto flush = [this](rocksdb::DB&, rocksdb::ColumnFamilyHandle*) {
     if (deps_.database.TryFlush(kLogColumn)) removed_ = 0;
     return rocksdb::Status();
   };
   if (removed_ >= kRemovedListingsMax)
     deps_.database.Read(kLogColumn, flush).PermitUncheckedError();
-  return policy_.is_idle() ? kIdleLogMeasuredEvery : kLogMeasuredEvery;
+  return is_idle_ ? kIdleLogMeasuredEvery : kLogMeasuredEvery;
 }
 
 LogReclaimThread::Clock::duration LogReclaimThread::Step() {
   const Clock::time_point begun = Clock::now();
   const uint64_t victim = reclaimer_.victim();
-  const double urgency = policy_.Urgency();
-  const auto bytes = static_cast<uint64_t>(urgency * urgency * kStepBytesMax);
+  const auto bytes = static_cast<uint64_t>(urgency_ * urgency_ * kStepBytesMax);
   LogWork work;
   const rocksdb::Status status =
       deps_.database.Read(kLogColumn, [&](rocksdb::DB&, rocksdb::ColumnFamilyHandle*) {
@@ -124,7 +147,10 @@ LogReclaimThread::Clock::duration LogReclaimThread::Step() {
         return AsRocksStatus(reclaimer_.Step(index, std::max(bytes, kStepBytesMin), &work));
       });
   const Clock::duration took = Clock::now() - begun;
-  for (const LogWork::Move& move : work.moves) moved_bytes_ += move.to.bytes;
+  {
+    std::lock_guard lock(mutex_);
+    for (const LogWork::Move& move : work.moves) moved_bytes_ += move.to.bytes;
+  }
   const bool is_emptied = !work.emptied.empty();
   if (!work.empty()) Submit(std::move(work));
   if (is_emptied) {
@@ -138,12 +164,12 @@ LogReclaimThread::Clock::duration LogReclaimThread::Step() {
     if (status.IsCorruption()) deps_.on_damage(status);
     if (passed_over_.empty()) retry_at_ = Clock::now() + kFailedVictimAgainAfter;
     passed_over_.insert(victim);
-    policy_.DropDebt();
+    DropDebt();
     return kIdleLogMeasuredEvery;
   }
   // A segment without live bodies costs little, and comes as often as clients fill one.
-  if (policy_.is_victim_dead()) return {};
-  const double share = kLeastShareOfWork + (1 - kLeastShareOfWork) * urgency;
+  if (victim_.live == 0) return {};
+  const double share = kLeastShareOfWork + (1 - kLeastShareOfWork) * urgency_;
   return std::chrono::duration_cast<Clock::duration>(took * (1 - share) / share);
 }
 
@@ -157,16 +183,19 @@ void LogReclaimThread::AwaitSubmitted() {
   while (!deps_.commits.WaitDurable(submitted_, kIdleLogMeasuredEvery) && Sleep({})) continue;
 }
 
-LogReclaimThread::Clock::duration LogReclaimThread::DeleteSurplus() {
-  if (deleting_.number == 0)
-    deleting_ = deps_.log.TakeSurplus(policy_.SpareBytesKept(deps_.log.segment_bytes()));
-  if (deleting_.number == 0) return {};
-  const bool is_paced = policy_.PacesDeletions();
-  deleting_.bytes -= is_paced ? std::min(deleting_.bytes, kCutBytes) : deleting_.bytes;
-  deps_.log.files().Truncate(deleting_.number, deleting_.bytes);
-  if (deleting_.bytes == 0) deleting_ = {};
-  const double rest = is_paced ? 1 - policy_.Urgency() : 0;
-  return std::chrono::duration_cast<Clock::duration>(rest * kRestAfterCut) + Clock::duration(1);
+std::optional<LogReclaimThread::Clock::duration> LogReclaimThread::DeleteSurplus() {
+  if (deleting_ == 0) {
+    const ValueLog::Segment surplus = deps_.log.TakeSurplus(spare_bytes_kept_);
+    deleting_ = surplus.number;
+    deleting_bytes_ = surplus.bytes;
+  }
+  if (deleting_ == 0) return {};
+  const uint64_t bytes = deleting_bytes_;
+  deleting_bytes_ = paces_deletions_ ? bytes - std::min(bytes, kCutBytes) : 0;
+  deps_.log.files().Truncate(deleting_, deleting_bytes_);
+  if (deleting_bytes_ == 0) deleting_ = 0;
+  const double rest = paces_deletions_ ? 1 - urgency_ : 0;
+  return std::chrono::duration_cast<Clock::duration>(rest * kRestAfterCut);
 }
 
 }  // namespace kindred

@@ -1,14 +1,16 @@
 // Gives the space of dead bodies back: it runs the value log's reclaimer (vlog/log_reclaimer.h)
 // when and as fast as vlog/log_policy.h says, and deletes the spare files that are too many.
 //
-// Threads: its own. Start and Stop are the owner's; figures is for any.
+// Threads: its own. Start and Stop are the owner's; Pressure and figures are for any.
 #ifndef KINDRED_DISK_LOG_RECLAIM_THREAD_H_
 #define KINDRED_DISK_LOG_RECLAIM_THREAD_H_
 
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <set>
 #include <thread>
 
@@ -46,6 +48,8 @@ class LogReclaimThread {
 
   void Start();
   void Stop();
+  // As rocks/write_throttle.h takes it. It goes on rising while a step waits for a slow disk.
+  double Pressure();
   ValueLogFigures figures() const;
 
  private:
@@ -53,11 +57,13 @@ class LogReclaimThread {
 
   void Run();
   bool Sleep(Clock::duration time);  // false: it is to stop
-  void Measure();
+  void Measure() REQUIRES(mutex_);
+  void Plan();
+  void DropDebt();
   // These return how long to rest.
   Clock::duration Reclaim();
   Clock::duration Step();
-  Clock::duration DeleteSurplus();
+  std::optional<Clock::duration> DeleteSurplus();  // nothing: there was none
   void Submit(LogWork work);
   void AwaitSubmitted();
 
@@ -67,16 +73,22 @@ class LogReclaimThread {
   std::condition_variable_any stopped_;
   bool stops_ GUARDED_BY(mutex_) = false;
   ValueLogFigures figures_ GUARDED_BY(mutex_);
+  LogPolicy policy_ GUARDED_BY(mutex_);
+  LogPolicy::Space space_ GUARDED_BY(mutex_);
+  Clock::time_point measure_at_ GUARDED_BY(mutex_);
+  uint64_t moved_bytes_ GUARDED_BY(mutex_) = 0;
+  std::atomic<uint64_t> deleting_bytes_{0};  // that are left of a file which is being deleted
 
   // Of its thread.
-  LogPolicy policy_;
   LogReclaimer reclaimer_;
-  Clock::time_point measure_at_;
-  LogPolicy::Space space_;
+  ValueLog::Segment victim_;  // as it was chosen
+  double urgency_ = 0;        // these four as of the last Plan
+  bool is_idle_ = false;
+  uint64_t spare_bytes_kept_ = 0;
+  bool paces_deletions_ = false;
   Clock::time_point measure_space_at_;
   uint64_t submitted_ = 0;  // the sequence of the last work
-  uint64_t moved_bytes_ = 0;
-  ValueLog::Segment deleting_;
+  uint64_t deleting_ = 0;
   std::set<uint64_t> passed_over_;  // victims that have failed, until
   Clock::time_point retry_at_;
   size_t removed_ = 0;  // listings of segments, since their column was flushed

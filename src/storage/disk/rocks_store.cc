@@ -231,7 +231,7 @@ RocksStore::RocksStore(std::unique_ptr<Database> database, const RocksSettings& 
 
 void RocksStore::Start(CommitListeners listeners) {
   started_.store(true, std::memory_order_release);
-  commit_thread_->Start(std::move(listeners));
+  commit_thread_->Start(std::move(listeners), [this] { return log_reclaimer_.Pressure(); });
   if (settings_.accepts_log_gaps) return;  // a body may lack its listing until it is counted again
   reclaimer_.Start();
   log_reclaimer_.Start();

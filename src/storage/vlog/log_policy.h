@@ -32,7 +32,6 @@ class LogPolicy {
 
   // The number 0: none is due. An open one has to be sealed first.
   ValueLog::Segment ChooseVictim(const std::set<uint64_t>& passed_over);
-  bool is_victim_dead() const { return victim_.live == 0; }
   // Snapshots keep more dead bytes than the disk has room left.
   bool PinsTooMuch() const;
   uint64_t SpareBytesKept(uint64_t segment_bytes) const;
