@@ -8,13 +8,9 @@
   parts       the CPU time of three nodes for commands on a part of a short and of a long string
   memory      what the process takes while many clients read large values
   restart     memory, disk and the time to start after a kill, with a tenth of the keys and with all
-  reference   loads --gigabytes of 10 kB values, then sends four GETs to a SET at a fixed rate
   deletion    what stays on the disk when 1 GB of large values is deleted, and the node is idle
   jobs        what three nodes with 600 MB each read for jobs that need no large value
 
-With --kvrocks, `reference` measures $KVROCKS instead, with blob files and a synced log.
-
-Bytes written are those of the whole device, so nothing else should write to it.
 Values cannot be compressed. All is on the loopback address, and is gone when the script ends.
 """
 
@@ -33,7 +29,6 @@ from concurrent.futures import ThreadPoolExecutor
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "process/lib"))
 import kindred  # noqa: E402  (the path has to be set first)
-from servers import Kvrocks  # noqa: E402
 from small_jobs import small_jobs  # noqa: E402
 from string_parts import cases  # noqa: E402
 
@@ -116,7 +111,7 @@ def space(folder, options):
     head("minute", "tables, of keys and values", "logs and reserve, MiB")
     for minute in range(1, options.minutes + 1):
         load(server, options, "set", "--pipeline", 16, "--rate", options.rate, "--seconds", 60)
-        tables = bytes_of(server, "*.sst", "*.blob")
+        tables = bytes_of(server, "*.sst", "*.vlog")
         row(minute, f"{tables / live:.2f}", (bytes_of(server, "*") - tables) // MIB)
 
 
@@ -236,20 +231,6 @@ def restart(folder: str, options: argparse.Namespace) -> None:
         server.kill()
 
 
-def device_bytes(folder: str) -> int:
-    """Written to the folder's block device so far."""
-    os.sync()
-    device = os.stat(folder).st_dev
-    figures = pathlib.Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat")
-    return int(figures.read_text().split()[6]) * 512
-
-
-def stolen_seconds() -> float:
-    """That a virtual machine's cores have waited for its host, on average."""
-    ticks = int(pathlib.Path("/proc/stat").read_text().split()[8])
-    return ticks / os.sysconf("SC_CLK_TCK") / os.cpu_count()
-
-
 def used_bytes(server: kindred.Server) -> int:
     """The data directory, with files that are deleted but still open."""
     total = bytes_of(server, "*")
@@ -258,43 +239,6 @@ def used_bytes(server: kindred.Server) -> int:
             if os.readlink(descriptor).endswith(" (deleted)"):
                 total += descriptor.stat().st_blocks * 512
     return total
-
-
-def reference(folder: str, options: argparse.Namespace) -> None:
-    parts, set_every = 10, 5
-    if options.kvrocks:
-        server = Kvrocks(f"{folder}/kvrocks", kindred.free_port(), "--rocksdb.enable_blob_files",
-                         "yes", "--rocksdb.write_options.sync", "yes").start().wait_ready()
-    else:
-        server = kindred.Cluster(folder, 1, ("--cache-bytes", options.cache_bytes)).start()[0]
-    options.keys = int(options.gigabytes * 1e9 / options.value_bytes / parts)
-    live = parts * options.keys * options.value_bytes
-    targets = [f"{server.port}=key{part}:" for part in range(parts)]
-    head("GB loaded", "MB/s", "written per byte")
-    for part, target in enumerate(targets, 1):
-        before = device_bytes(folder)
-        result = load(server, options, "set", "--fill", targets=[target])
-        row(f"{part * live / parts / 1e9:.2f}", f"{result['rate'] * options.value_bytes / 1e6:.0f}",
-            f"{(device_bytes(folder) - before) / result['operations'] / options.value_bytes:.2f}")
-    head("minute", "op/s", "p50 ms", "p99 ms", "written per byte", "most space per byte",
-         "throttled ms", "CPU stolen")
-    for minute in range(1, options.minutes + 1):
-        before, stolen, peak = device_bytes(folder), stolen_seconds(), 0
-        with ThreadPoolExecutor(1) as beside:
-            running = beside.submit(load, server, options, "mixed", "--set-every", set_every,
-                                    "--rate", options.rate, "--seconds", 60, targets=targets)
-            while not running.done():
-                peak = max(peak, used_bytes(server))
-                time.sleep(1)
-        result = running.result()
-        assert result["misses"] == 0, "keys are missing"
-        stored = result["operations"] / set_every * options.value_bytes
-        row(minute, f"{result['rate']:,.0f}", f"{result['p50_ms']:.1f}", f"{result['p99_ms']:.1f}",
-            f"{(device_bytes(folder) - before) / stored:.2f}", f"{peak / live:.2f}",
-            kindred.info(server, "kindred").get("write_throttled_ms", "-"),
-            f"{(stolen_seconds() - stolen) / 60:.0%}")
-    print(f"\nRocksDB stalled writes {server.log_text().count('ing writes because')} times.",
-          f"The most memory was {peak_mib(server)} MiB.")
 
 
 def deletion(folder: str, options: argparse.Namespace) -> None:
@@ -322,25 +266,17 @@ def jobs(folder: str, options: argparse.Namespace) -> None:
 def main():
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # which ends the servers
     trials = {trial.__name__: trial
-              for trial in (compaction, space, expiry, values, memory, restart, reference, deletion,
-                            jobs, parts)}
+              for trial in (compaction, space, expiry, values, memory, restart, deletion, jobs, parts)}
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("trial", choices=trials)
     parser.add_argument("--keys", type=int, default=5_000_000, help="compaction, space, restart")
-    parser.add_argument("--cache-bytes", default="33%", help="likewise, and reference")
-    parser.add_argument("--value-bytes", type=int, help="likewise, and expiry; 100, or 10000 for reference")
+    parser.add_argument("--cache-bytes", default="33%", help="likewise")
+    parser.add_argument("--value-bytes", type=int, default=100, help="likewise, and expiry")
     parser.add_argument("--minutes", type=int, default=4, help="likewise")
-    parser.add_argument("--rate", type=int, help="a second; space: 5000, reference: 10000")
-    parser.add_argument("--gigabytes", type=float, default=6, help="reference")
-    parser.add_argument("--kvrocks", action="store_true", help="reference")
+    parser.add_argument("--rate", type=int, default=5000, help="space, a second")
     parser.add_argument("--nodes", type=int, default=1, help="expiry")
     options = parser.parse_args()
-    is_reference = options.trial == "reference"
-    if options.value_bytes is None:
-        options.value_bytes = 10_000 if is_reference else 100
-    if options.rate is None:
-        options.rate = 10_000 if is_reference else 5000
     with kindred.temporary_directory() as folder, contextlib.suppress(KeyboardInterrupt):
         try:
             trials[options.trial](folder, options)

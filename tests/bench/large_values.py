@@ -12,6 +12,7 @@ import argparse
 import contextlib
 import json
 import mmap
+import os
 import pathlib
 import signal
 import socket
@@ -21,7 +22,7 @@ from collections.abc import Iterator
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "process/lib"))
 import kindred  # noqa: E402  (the path has to be set first)
-from disk import LOAD, device_bytes, head, row  # noqa: E402
+from disk import LOAD, head, row  # noqa: E402
 from servers import Kvrocks, redis_cluster  # noqa: E402
 
 MIX = ("--mix", "4 GET __prefix____rand_int__", "--mix", "1 SET __prefix____rand_int__ __value__")
@@ -38,6 +39,14 @@ def taken_memory(gigabytes_left: float) -> mmap.mmap:
     available = int(figures.partition("MemAvailable:")[2].split()[0]) * 1024
     return mmap.mmap(-1, max(available - int(gigabytes_left * 1e9), mmap.PAGESIZE),
                      mmap.MAP_PRIVATE | mmap.MAP_POPULATE)
+
+
+def device_bytes(folder: str) -> int:
+    """Written to the folder's block device so far."""
+    os.sync()
+    device = os.stat(folder).st_dev
+    figures = pathlib.Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat")
+    return int(figures.read_text().split()[6]) * 512
 
 
 def space_bytes(folder: str) -> int:
