@@ -268,7 +268,7 @@ def test_a_loaded_cluster_is_upgraded_node_by_node(directory: str) -> None:
                              "the cluster is finalized", "--join-timeout", "3",
                              "--join", f"127.0.0.1:{cluster[0].peer_port}")
     assert cluster[1].stop() == 0
-    check_release_is_refused(cluster[1], "was written by a newer Kindred, in format 7")
+    check_release_is_refused(cluster[1], "holds a database that is not Kindred's")
     cluster[1].start().wait_ready()
     cluster.wait_ready()
     assert protocols(cluster) == {info(cluster[0], "kindred")["peer_protocol"]}
@@ -334,7 +334,7 @@ def test_each_release_opens_the_directory_of_the_other(directory: str) -> None:
         assert server.stop() == 0
     tool("finalize", server.start().wait_ready())
     assert server.stop() == 0
-    check_release_is_refused(server, "was written by a newer Kindred, in format 7")
+    check_release_is_refused(server, "holds a database that is not Kindred's")
     check_collections([server.start().wait_ready()], 0)
 
 
