@@ -4,9 +4,11 @@
 // How the memory for data, which users name as one number, is shared out. A pure value.
 //
 // The memtables come first, of which there are two most of the time. The rest goes by need. Filters
-// and indexes get what they take, as each look-up on the disk goes through them. Records get all
-// else, as they come: one at hand is answered ten times as fast as one in a block, whose neighbours
-// are any keys. Blocks of data have what records do not use, as far as records are read from them.
+// and indexes get what they take, as each look-up on the disk goes through them. So do the
+// headers of large records, up to a half: reclaiming looks up several for each write. Records get
+// all else, as they come: one at hand is answered ten times as fast as one in a block, whose
+// neighbours are any keys. Blocks of data have what records do not use, as far as records are read
+// from them.
 
 #include <cstdint>
 
@@ -33,6 +35,7 @@ struct MemoryNeed {
   uint64_t read_records = 0;    // from them, lately
   uint64_t vector_bytes = 0;
   uint64_t key_uses_bytes = 0;
+  uint64_t body_bytes = 0;  // live, in the value log
 };
 
 // It holds until records have grown by an eighth of all, and is made anew before.

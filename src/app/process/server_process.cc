@@ -466,6 +466,7 @@ void ServerProcess::ShareMemory() {
   need_.stored_entries = store.entries;
   need_.key_uses_bytes = shared_->eviction().uses().bytes();
   need_.vector_bytes = shared_->indexes().vectors().bytes();
+  need_.body_bytes = store_->value_log_figures().live_bytes;
   need_.read_records -= need_.read_records / kLooksRemembered;
   need_.read_records += store.found - std::exchange(found_in_store_, store.found);
   const MemoryPlan plan = PlanMemory(memory_.all_bytes, need_);

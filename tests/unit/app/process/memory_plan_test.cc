@@ -44,6 +44,16 @@ TEST(MemoryPlan, RecordsGiveWayToTheFiltersOfManyKeys) {
   EXPECT_GT(PlanMemory(kAll, {kAll, 15'000'000'000}).record_bytes, kAll / 5);
 }
 
+TEST(MemoryPlan, RecordsGiveUpToHalfToTheHeadersOfLargeValues) {
+  constexpr uint64_t kAll = 1000u << 20;
+  const auto plan = [](uint64_t keys) {
+    return PlanMemory(kAll,
+                      {.record_bytes = kAll, .stored_entries = keys, .body_bytes = keys * 10'000});
+  };
+  EXPECT_GT(plan(2'000'000).block_bytes, 2'000'000u * 128);
+  EXPECT_GT(plan(20'000'000).record_bytes, kAll / 4);
+}
+
 TEST(MemoryPlan, BlocksOfDataAreKeptOnlyWhileRecordsAreReadFromThem) {
   EXPECT_LT(PlanMemory(1000u << 20, {0, 1'000'000, 0}).block_bytes, 16u << 20);
   EXPECT_GT(PlanMemory(1000u << 20, {0, 1'000'000, 1'000'000}).block_bytes, 400u << 20);
