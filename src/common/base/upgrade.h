@@ -25,8 +25,8 @@ inline std::string FinalizeEnables(uint8_t format) {
   std::string text = "data format 7 (";
   if (format < kFormatOfPreviousRelease) text += "headers beside large records, ";
   return text +
-         "imports that suspend expiry, ACL rules by database, context tokens that are tied to "
-         "their key, and the refusal of plain links between nodes that have TLS)";
+         "the value log, imports that suspend expiry, ACL rules by database, context tokens that "
+         "are tied to their key, and the refusal of plain links between nodes that have TLS)";
 }
 
 }  // namespace kindred
