@@ -22,6 +22,7 @@ constexpr uint64_t kStepBytesMin = 256u << 10, kStepBytesMax = 2u << 20;
 constexpr double kLeastShareOfWork = 1.0 / 8;
 constexpr uint64_t kCutBytes = 4u << 20;
 constexpr std::chrono::milliseconds kRestAfterCut(20);
+constexpr size_t kSubmittedMax = 64;  // steps that wait for their commit
 // Deleted ranges slow the reads of a memtable down.
 constexpr size_t kRemovedListingsMax = 256;
 
@@ -87,6 +88,9 @@ void LogReclaimThread::Measure() {
 void LogReclaimThread::Plan() {
   const Clock::time_point now = Clock::now();
   if (now >= retry_at_) passed_over_.clear();
+  AwaitSubmitted(kSubmittedMax);
+  std::set<uint64_t> taken = passed_over_;
+  for (const Submitted& each : submitted_) taken.insert(each.emptied);
   std::optional<LogPolicy::Space> space;
   if (now >= measure_space_at_) {
     space = deps_.space();  // which lists the directory
@@ -97,7 +101,8 @@ void LogReclaimThread::Plan() {
     std::lock_guard lock(mutex_);
     space_ = space.value_or(space_);
     if (reclaimer_.victim() == 0 || now >= measure_at_) Measure();
-    if (reclaimer_.victim() == 0) victim_ = policy_.ChooseVictim(passed_over_);
+    if (reclaimer_.victim() == 0) victim_ = policy_.ChooseVictim(taken);
+    is_short_of_room_ = space_.room_bytes < kSubmittedMax * kStepBytesMax;
     urgency_ = policy_.Urgency();
     is_idle_ = policy_.is_idle();
     spare_bytes_kept_ = policy_.SpareBytesKept(deps_.log.segment_bytes());
@@ -117,13 +122,14 @@ LogReclaimThread::Clock::duration LogReclaimThread::Reclaim() {
   if (reclaimer_.victim() != 0) return Step();
   if (victim_.is_open) {
     Submit(reclaimer_.SealAll());
-    AwaitSubmitted();
+    AwaitSubmitted(0);
     return kLogMeasuredEvery;
   }
   if (victim_.number != 0) {
     reclaimer_.Begin(victim_);
     return Step();
   }
+  if (!submitted_.empty()) return kLogMeasuredEvery;
   DropDebt();
   if (removed_ > 0 && is_idle_) removed_ = kRemovedListingsMax;
   const auto flush = [this](rocksdb::DB&, rocksdb::ColumnFamilyHandle*) {
@@ -151,15 +157,7 @@ LogReclaimThread::Clock::duration LogReclaimThread::Step() {
     std::lock_guard lock(mutex_);
     for (const LogWork::Move& move : work.moves) moved_bytes_ += move.to.bytes;
   }
-  const bool is_emptied = !work.emptied.empty();
   if (!work.empty()) Submit(std::move(work));
-  if (is_emptied) {
-    ++removed_;
-    AwaitSubmitted();
-    // See Placer::RemoveEmptied.
-    if (!deps_.commits.syncs_always()) Submit({});
-    AwaitSubmitted();
-  }
   if (!status.ok()) {
     if (status.IsCorruption()) deps_.on_damage(status);
     if (passed_over_.empty()) retry_at_ = Clock::now() + kFailedVictimAgainAfter;
@@ -173,14 +171,28 @@ LogReclaimThread::Clock::duration LogReclaimThread::Step() {
   return std::chrono::duration_cast<Clock::duration>(took * (1 - share) / share);
 }
 
-// The next step is prepared while the last one waits for its commit.
+// One commit of large values can fill many segments, so it has to free many too. Where room is
+// short, a segment is free before the next is copied.
 void LogReclaimThread::Submit(LogWork work) {
-  AwaitSubmitted();
-  submitted_ = deps_.commits.Submit(std::move(work));
+  const uint64_t emptied = work.emptied.empty() ? 0 : work.emptied.front();
+  if (emptied != 0) ++removed_;
+  submitted_.push_back({deps_.commits.Submit(std::move(work)), emptied,
+                        emptied != 0 && !deps_.commits.syncs_always()});
+  AwaitSubmitted(emptied != 0 && victim_.live != 0 && is_short_of_room_ ? 0 : kSubmittedMax);
 }
 
-void LogReclaimThread::AwaitSubmitted() {
-  while (!deps_.commits.WaitDurable(submitted_, kIdleLogMeasuredEvery) && Sleep({})) continue;
+void LogReclaimThread::AwaitSubmitted(size_t left) {
+  while (!submitted_.empty() && Sleep({})) {
+    const Submitted first = submitted_.front();
+    if (first.sequence <= deps_.commits.durable()) {
+      submitted_.pop_front();
+      if (first.needs_next) submitted_.push_back({deps_.commits.Submit({}), first.emptied});
+    } else if (submitted_.size() > left) {
+      deps_.commits.WaitDurable(first.sequence, kIdleLogMeasuredEvery);
+    } else {
+      return;
+    }
+  }
 }
 
 std::optional<LogReclaimThread::Clock::duration> LogReclaimThread::DeleteSurplus() {

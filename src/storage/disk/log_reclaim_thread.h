@@ -9,6 +9,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <optional>
 #include <set>
@@ -55,6 +56,12 @@ class LogReclaimThread {
  private:
   using Clock = std::chrono::steady_clock;
 
+  struct Submitted {
+    uint64_t sequence = 0;
+    uint64_t emptied = 0;     // the segment that it frees, if any
+    bool needs_next = false;  // commit; see Placer::RemoveEmptied
+  };
+
   void Run();
   bool Sleep(Clock::duration time);  // false: it is to stop
   void Measure() REQUIRES(mutex_);
@@ -65,7 +72,7 @@ class LogReclaimThread {
   Clock::duration Step();
   std::optional<Clock::duration> DeleteSurplus();  // nothing: there was none
   void Submit(LogWork work);
-  void AwaitSubmitted();
+  void AwaitSubmitted(size_t left);
 
   const Deps deps_;
 
@@ -87,7 +94,8 @@ class LogReclaimThread {
   uint64_t spare_bytes_kept_ = 0;
   bool paces_deletions_ = false;
   Clock::time_point measure_space_at_;
-  uint64_t submitted_ = 0;  // the sequence of the last work
+  std::deque<Submitted> submitted_;  // and not known to be durable
+  bool is_short_of_room_ = false;
   uint64_t deleting_ = 0;
   std::set<uint64_t> passed_over_;  // victims that have failed, until
   Clock::time_point retry_at_;
