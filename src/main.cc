@@ -596,7 +596,8 @@ int Main(int argc, char** argv) {
 
   std::string damaged_dir;
   CLI::App* salvage = app.add_subcommand(
-      "salvage", "Recover the intact writes from a stopped node's damaged write-ahead log");
+      "salvage",
+      "Recover the intact writes from a stopped node's damaged write-ahead log or value log");
   salvage->add_option("dir", damaged_dir, "The node's data directory")
       ->option_text("DIR")
       ->type_name("DIR")

@@ -89,6 +89,6 @@ set(KINDRED_LONG
   succession:*a_deep_repair*,*while_clients_write,*not_a_second_one,*another_node_is_away,*a_segment*
   tools:*looks_at_the_keys,*cli_measures,*inserts_masses,*benchmark_runs*
   transaction_limits:*is_linear
-  value_log:*_many_*,*syncs_fail*,*so_is*,*does_not_cut*,*passes_over*,*have_filled*,*is_cancelled,*steady*,*huge*
+  value_log:*_many_*,*syncs_fail*,*so_is*,*outvote*,*does_not_cut*,*passes_over*,*have_filled*,*is_cancelled,*steady*,*huge*
   wide_commands:*every_kind*,*starved*
   unread_replies:*slow_reader*,*by_tls,*transactions_and_mget)

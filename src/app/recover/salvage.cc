@@ -130,6 +130,13 @@ absl::StatusOr<bool> OpenOnce(const std::string& dir, RocksSettings settings, bo
   if (!has_gaps && headers.batch.empty() && !(*store)->lacks_segment()) return false;
   MarkUnfinished(dir);
   std::ranges::for_each(headers.dropped, PrintDropped);
+  if (std::ranges::any_of(headers.dropped, IsPageKey)) {
+    fmt::print(
+        "a collection that lacks a part cannot be read whole, and no backup of it can be restored: "
+        "unless another node has it, delete it, or restore it with --match and --replace\n");
+  }
+  // Or two such members would agree that a key does not exist.
+  if (!headers.dropped.empty()) headers.batch.Put(Column::kMeta, kTornLogKey, "");
   (*store)->Start({});
   if (commit(std::move(headers.batch)) &&
       (*store)->WaitDurable((*store)->RecountValueLog(), kSyncMax) && commit(NewSummaries(**store)))

@@ -73,7 +73,7 @@ std::shared_ptr<SegmentFolder::File> SegmentFolder::FindOpen(uint64_t segment) c
 std::shared_ptr<SegmentFolder::File> SegmentFolder::Open(uint64_t segment, int flags) {
   if (auto file = FindOpen(segment)) return file;
   const std::string path = PathOf(segment);
-  int descriptor = open(path.c_str(), O_RDWR | O_CLOEXEC | flags, 0600);
+  int descriptor = open(path.c_str(), O_RDWR | O_CLOEXEC | flags, 0644);
   if (descriptor < 0 && flags == 0) descriptor = open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (descriptor < 0) return nullptr;
   // A new access time may wait for the journal. Only the file's owner can turn that off.

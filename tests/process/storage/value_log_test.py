@@ -13,7 +13,7 @@ from unittest import SkipTest
 import disk_faults
 import small_disk as disks
 from disk_damage_test import refusal
-from kindred import ReplyError, Server, free_port, info, run, run_binary, wait_until
+from kindred import Cluster, ReplyError, Server, free_port, info, run, run_binary, wait_until
 from monitoring import Scrape
 from small_jobs import send
 from snapshots import address, succeeds
@@ -356,6 +356,28 @@ def test_so_is_a_missing_segment(directory):
     places_of(server, value(20))[0][0].unlink()
     check_that_damage_is_told(server, 20)
     check_salvage(server, {**turns, 20: 0, 21: 0}, [20, 21])
+
+
+def test_two_salvaged_members_do_not_outvote_the_one_that_has_the_values(directory):
+    cluster = Cluster(directory, 3, OPTIONS).start()
+    keys = range(200)
+    put(cluster[0], keys)
+    wait_until(lambda: all(figure(each, "value_log_live_bytes") > len(keys) * VALUE_BYTES
+                           for each in cluster))
+    assert [each.stop() for each in cluster] == [0, 0, 0]
+    for server in cluster[:2]:
+        for segment in segments(server):
+            segment.unlink()
+        succeeds("salvage", server.directory)
+        server.start()
+    wait_until(lambda: cluster[0].answers() and cluster[1].answers())
+    deadline = time.monotonic() + 3
+    while time.monotonic() < deadline:
+        assert None not in send(cluster[0], [("get", key) for key in keys[:10]])
+    cluster[2].start().wait_ready()
+    wait_until(lambda: not any(isinstance(reply, ReplyError) for reply in
+                               send(cluster[0], [("strlen", key) for key in keys])), 60)
+    assert not wrong_keys(cluster[0], dict.fromkeys(keys, 0))
 
 
 def test_a_synced_body_that_is_damaged_does_not_cut_the_log(directory):
