@@ -15,7 +15,6 @@
 #include "session/session.h"
 #include "tests/fixtures/fake_host.h"
 #include "tests/sim/rest.h"
-#include "tests/sim/seeds.h"
 #include "tests/sim/world.h"
 
 namespace kindred {
@@ -127,7 +126,7 @@ class SessionLoop {
 
 TEST(Sessions, LeaveNoTicketOrLockBehind) {
   size_t waits = 0;
-  const uint64_t seeds = QuickOrFull(6, 20);
+  const uint64_t seeds = 20;  // in most of them no session has to wait
   for (uint64_t seed = 1; seed <= seeds; ++seed) {
     SCOPED_TRACE(seed);
     WorldOptions options;
