@@ -20,6 +20,7 @@ void SegmentTable::Apply(const SegmentChange& change) {
       usage.live += change.bytes;
       break;
     case SegmentChange::What::kDead:
+      usage.dead += std::min(usage.live, change.bytes);
       usage.live -= std::min(usage.live, change.bytes);
       break;
     case SegmentChange::What::kRemove:
@@ -37,7 +38,8 @@ std::string SegmentTable::Encode() const {
   std::vector<SegmentChange> changes;
   for (const auto& [segment, usage] : segments) {
     changes.push_back({SegmentChange::What::kUse, segment, usage.used});
-    changes.push_back({SegmentChange::What::kLive, segment, usage.live});
+    changes.push_back({SegmentChange::What::kLive, segment, usage.live + usage.dead});
+    changes.push_back({SegmentChange::What::kDead, segment, usage.dead});
   }
   std::string bytes;
   ByteWriter(&bytes).Varint(highest);

@@ -34,6 +34,7 @@ struct SegmentTable {
   struct Usage {
     uint64_t used = 0;
     uint64_t live = 0;
+    uint64_t dead = 0;  // the rest of `used` is padding
   };
 
   void Apply(const SegmentChange& change);

@@ -114,8 +114,9 @@ ValueLog::Survey ValueLog::Look() {
     const SegmentTable::Usage usage = table_.Of(number);
     // The next segment would have such a short unused end too.
     const bool is_full = usage.used + file.bytes / 8 >= file.bytes;
-    const uint64_t bytes = is_full || file.is_open ? usage.used : file.bytes;
-    const uint64_t dead = bytes - std::min(bytes, usage.live);
+    // Salvage counts all that is live as dead first.
+    const uint64_t dead = std::min(usage.dead, usage.used - std::min(usage.used, usage.live)) +
+                          (is_full || file.is_open ? 0 : file.bytes - usage.used);
     survey.segments.push_back(
         {number, file.bytes, usage.live, dead, file.is_open, number <= pinned});
     survey.live_bytes += usage.live;

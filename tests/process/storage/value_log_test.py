@@ -4,6 +4,7 @@ copying. sync_order_test, disk_faults_test and succession_test have further case
 import contextlib
 import errno
 import os
+import pathlib
 import random
 import time
 import zlib
@@ -229,15 +230,25 @@ def test_the_log_is_cut_at_the_first_body_that_is_lost(directory):
     def tail(server):
         os.truncate(*places_of(server, value(12, 1))[0])
 
-    for lose in hole, tail:
-        server = node(directory, "--appendfsync", "no", name=lose.__name__).start().wait_ready()
+    def killed_before_a_sync():
+        """None if the node has synced meanwhile for its own ends. A loss would then be damage."""
+        server = node(directory, "--appendfsync", "no", name=next(names)).start().wait_ready()
+        mark = pathlib.Path(server.directory, "000000.synced")
         put(server, range(20))
         assert server.stop() == 0
         with server.start().wait_ready().client() as client:
             for key in range(20):
+                if key == 12:
+                    synced = mark.read_bytes()
                 client("set", key, value(key, 1))
                 client("incr", "writes")
         server.kill()
+        return server if mark.read_bytes() == synced else None
+
+    names = (f"node{number}" for number in range(20))
+    for lose in hole, tail:
+        while (server := killed_before_a_sync()) is None:
+            pass
         lose(server)
         for _ in range(2):  # what was cut off does not come back
             server.start().wait_ready()
