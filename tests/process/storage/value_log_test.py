@@ -459,8 +459,9 @@ def test_a_backup_that_would_fill_the_disk_with_dead_bytes_is_cancelled(director
         backup = pool.submit(run_binary, "backup", address(server), f"{directory}/backups",
                              "--rate", "4mb", seconds=60)
         wait_until(lambda: os.path.isdir(f"{directory}/backups") and os.listdir(f"{directory}/backups"))
-        for turn in (1, 2):  # the disk cannot hold two turns
-            put(server, keys, turn)
+        turn = 0
+        while not backup.done():  # it starts again, and the disk cannot hold two turns
+            put(server, keys, turn := turn + 1)
         code, _, errors = backup.result()
         assert code == 1 and "snapshot" in errors, errors
         assert not wrong_keys(server, dict.fromkeys(keys, turn))
