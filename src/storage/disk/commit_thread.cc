@@ -291,7 +291,7 @@ bool CommitThread::RaiseFormatFor(const PendingCommit& commit) {
       if (change.column == Column::kMeta && change.key == kFinalizedFormatKey) {
         is_finalized_ = absl::SimpleAtoi(std::string(change.value), &needed);
       } else if (change.column == Column::kBodies && change.what == Batch::What::kPut) {
-        needed = is_finalized_ ? kFormatOfHeaders : kFormatOfValueLog;
+        needed = static_cast<uint8_t>(is_finalized_ ? kFormatOfHeaders : kFormatOfValueLog);
       } else if (change.column == Column::kBodies) {
         needed = kFormatOfHeaders;
       }

@@ -24,6 +24,7 @@ absl::Status VerifyListed(ValueLog& log, BodyIndex& index, std::string from,
     std::vector<ListedBody> live;
     absl::Status status = reader.ListLive(&from, until, &live);
     std::vector<BodyPlace> places;
+    places.reserve(live.size());
     for (const ListedBody& body : live) places.push_back(body.place);
     reader.Prefetch(std::move(places));
     for (auto body = live.begin(); body != live.end() && status.ok(); ++body) {
