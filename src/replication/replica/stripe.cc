@@ -99,22 +99,9 @@ CachedRecord* Stripe::Find(std::string_view key) {
   return entry;
 }
 
-// What does not decode is loaded again, and then the store finds that it is damaged.
-CachedRecord* Stripe::ReadWhole(std::string_view key, CachedRecord* outline) {
-  std::string bytes;
-  const Found found = store_.Get(Column::kRecords, key, &bytes);
-  return Cache(key, found, bytes, outline);
-}
-
 CachedRecord* Stripe::Borrow(std::string_view key) {
   CachedRecord* entry = BorrowOutline(key);
   return entry != nullptr && IsWhole(*entry) ? entry : nullptr;
-}
-
-CachedRecord* Stripe::BorrowOutline(std::string_view key) {
-  CachedRecord* entry = cache_.Borrow(key);
-  if (entry != nullptr) ++found_at_hand_;
-  return entry;
 }
 
 CachedRecord* Stripe::FindToRead(std::string_view key) {
@@ -162,17 +149,6 @@ CachedRecord* Stripe::Lend(std::string_view key, Found found, std::string_view b
   uncached_.record = DropUpTo(*std::move(record), flushed_[DbOf(key)]);
   uncached_.settled = false;
   return &uncached_;
-}
-
-CachedRecord* Stripe::FindAsOf(uint64_t sequence, const std::string& key, std::string_view bytes) {
-  CachedRecord* entry = cache_.Find(key);
-  if (entry != nullptr && IsWhole(*entry)) return entry;
-  if (cache_.evicted() > sequence) return nullptr;
-  if (IsOnlyHeader(bytes)) {
-    const RecordHeader header = HeaderOfEntry({key, std::string(bytes)}, flushed_[DbOf(key)]);
-    return entry == nullptr && header.omitted_bytes() == 0 ? CacheOutline(key, header) : nullptr;
-  }
-  return Cache(key, bytes.empty() ? Found::kMissing : Found::kFound, bytes, entry);
 }
 
 bool Stripe::OnLoaded(const std::string& key, Found found, std::string_view bytes) {
@@ -758,11 +734,6 @@ size_t KeptBytesOf(std::string_view record_key, const Record& record) {
     bytes += head.page_bytes + head.pages * (kRecordBytes + record_key.size());
   }
   return bytes;
-}
-
-size_t KeptBytesOf(std::string_view record_key, const RecordHeader& header) {
-  if (IsPageKey(record_key)) return 0;
-  return KeptBytesOf(record_key, header.outline()) + header.omitted_bytes();
 }
 
 size_t KeptBytesOf(const CachedRecord& entry) {

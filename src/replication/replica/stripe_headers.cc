@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "replica/record_patch.h"
+#include "replica/stored_entries.h"
 #include "replica/stripe.h"
 #include "store/header.h"
 #include "store/keys.h"
@@ -92,6 +93,19 @@ bool Stripe::Split(CachedRecord& entry) {
   return true;
 }
 
+// What does not decode is loaded again, and then the store finds that it is damaged.
+CachedRecord* Stripe::ReadWhole(std::string_view key, CachedRecord* outline) {
+  std::string bytes;
+  const Found found = store_.Get(Column::kRecords, key, &bytes);
+  return Cache(key, found, bytes, outline);
+}
+
+CachedRecord* Stripe::BorrowOutline(std::string_view key) {
+  CachedRecord* entry = cache_.Borrow(key);
+  if (entry != nullptr) ++found_at_hand_;
+  return entry;
+}
+
 CachedRecord* Stripe::FindOutline(std::string_view key) {
   if (splitting_.body_bytes_min == 0) return FindToRead(key);
   if (CachedRecord* entry = BorrowOutline(key)) return entry;
@@ -122,6 +136,17 @@ CachedRecord* Stripe::Find(std::string_view key, TakesOutline takes_outline) {
   }
   if (entry == nullptr || IsWhole(*entry) || takes_outline(&entry->record)) return entry;
   return ReadWhole(key, entry);
+}
+
+CachedRecord* Stripe::FindAsOf(uint64_t sequence, const std::string& key, std::string_view bytes) {
+  CachedRecord* entry = cache_.Find(key);
+  if (entry != nullptr && IsWhole(*entry)) return entry;
+  if (cache_.evicted() > sequence) return nullptr;
+  if (IsOnlyHeader(bytes)) {
+    const RecordHeader header = HeaderOfEntry({key, std::string(bytes)}, flushed_[DbOf(key)]);
+    return entry == nullptr && header.omitted_bytes() == 0 ? CacheOutline(key, header) : nullptr;
+  }
+  return Cache(key, bytes.empty() ? Found::kMissing : Found::kFound, bytes, entry);
 }
 
 CachedRecord* Stripe::CacheHeader(std::string_view key, Found found, std::string_view bytes) {
@@ -155,6 +180,11 @@ bool Stripe::WriteUnloaded(uint64_t as_of, std::string_view key, const RecordHea
   if (cached != nullptr && (!cached->is_outline || cached->pins > 0)) return false;
   Write(cached != nullptr ? *cached : *CacheOutline(key, header), std::move(next));
   return true;
+}
+
+size_t KeptBytesOf(std::string_view record_key, const RecordHeader& header) {
+  if (IsPageKey(record_key)) return 0;
+  return KeptBytesOf(record_key, header.outline()) + header.omitted_bytes();
 }
 
 }  // namespace kindred
