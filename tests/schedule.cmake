@@ -15,7 +15,7 @@ set(KINDRED_SIDE_BY_SIDE
   s3_providers restore replica_roles redis_version
   startup_import disk_damage swapdb avg_ttl key_events report redis_settings refusals
   released_data older_peers install package surroundings config links subcommands command_list
-  key_uses secrets headers migration finalize pushes queued_commands cold_reads)
+  key_uses secrets headers migration finalize pushes queued_commands cold_reads bench_commands)
 
 # These are left to `make test-long`: a whole test, or with test:pattern the cases whose names match.
 # Every feature keeps a case with real processes in `make test`.
@@ -32,6 +32,7 @@ set(KINDRED_LONG
   atomic:*ten_minutes*,*in_doubt*,*large_trans*,*without_a_majority*,*16_mib*
   backup:*when_nodes_die,*under_writes
   batches:*contention_is*
+  bench_commands:*option_of*
   catching_up:*many_vectors*,*after_the_backoff,*is_refused*,*expired*
   clock:*nor_does_it*,*one_clock_ahead*
   collection_faults:*death_of_each*,*while_another_leaves,*just_before_a_crash

@@ -37,6 +37,9 @@ kindred_test(unit_bench "unit;check" 60 unit_bench)
 kindred_test(unit_bench_report "unit;check" 60
   ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/report_test.py)
 
+kindred_test(bench_commands "bench;process" 300
+  ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/commands_test.py)
+
 kindred_test(bench_quick bench 300
   ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/compare.py --quick)
 kindred_test(bench_quick_large bench 300

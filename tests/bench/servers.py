@@ -13,6 +13,7 @@ import re
 import socket
 import subprocess
 import sys
+import time
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "process/lib"))
 import kindred  # noqa: E402  (the path has to be set first)
@@ -67,6 +68,12 @@ class Group:
                 fields = stat.read().rpartition(")")[2].split()
             ticks += sum(int(field) for field in fields[11:15])
         return ticks / TICKS_PER_SECOND
+
+    def exact_cpu_seconds(self):
+        """The scheduler's count for all threads, in nanoseconds rather than ticks. It leaves out
+        children, and lags for a thread that is running."""
+        # This is how clock_getcpuclockid(3), which Python lacks, names the clock of a process.
+        return sum(time.clock_gettime(~server.pid << 3 | 2) for server in self.servers)
 
     def end(self):
         """Kills the processes. Returns the most memory that was resident, in MiB, summed over them."""
@@ -240,9 +247,10 @@ class Kvrocks(kindred.Server):
                 "--log-dir", "stdout", *self.options, *more]
 
 
-def kvrocks(folder, _keys):
+def kvrocks(folder, _keys, *arguments):
     server = Kvrocks(os.path.join(folder, "kvrocks"), kindred.free_port(),
-                     "--workers", os.cpu_count() or 1, "--rocksdb.block_cache_size", COLD_CACHE_MIB)
+                     "--workers", os.cpu_count() or 1, "--rocksdb.block_cache_size", COLD_CACHE_MIB,
+                     *arguments)
     return Group([server.start().wait_ready(START_SECONDS)])
 
 
