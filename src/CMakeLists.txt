@@ -138,6 +138,7 @@ target_include_directories(kindred_config SYSTEM PRIVATE ${re2_INCLUDE_DIRS})
 set_source_files_properties(frontend/config/toml_file.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 kindred_libraries(system spdlog::spdlog Threads::Threads)
 target_link_libraries(kindred_vlog PRIVATE PkgConfig::lz4)
+target_link_libraries(kindred_disk PRIVATE ${LIBAIO})
 kindred_libraries(wal RocksDB::rocksdb)
 if(RocksDB_IS_STATIC)
   set(crc _ZN7rocksdb6crc32c6ExtendEjPKcm)  # see storage/wal/crc32c.h

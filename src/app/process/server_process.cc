@@ -99,6 +99,11 @@ RocksSettings StoreSettings(const Config& config, const MemoryPlan& memory) {
   return settings;
 }
 
+// What the kernel has for its page cache, beside the node's own `cache_bytes`.
+uint64_t PageCacheLimit(uint64_t cache_bytes) {
+  return std::max(MemoryLimit(uv_get_free_memory() + cache_bytes), cache_bytes) - cache_bytes;
+}
+
 // A snapshot has only what is durable, and a pipeline's earlier writes may not be so yet. The data
 // of a failing disk can still be fetched.
 absl::StatusOr<RedisClient> ConnectForSave(RocksStore& store, Loop& loop) {
@@ -288,8 +293,10 @@ void ServerProcess::StartLoops() {
                                std::span<const uint8_t> omits_bodies) {
     return store_->TryLoad(keys, values, omits_bodies);
   };
-  const Loop::Deps deps{*server_,         *shared_,   *store_,      try_load, *workers_,
-                        *script_workers_, handshake_, *peer_trust_, tls_,     *peer_tls_};
+  const auto new_async_loads = [this] { return store_->NewAsyncLoads(); };
+  const Loop::Deps deps{*server_,        *shared_,  *store_,          try_load,
+                        new_async_loads, *workers_, *script_workers_, handshake_,
+                        *peer_trust_,    tls_,      *peer_tls_};
   for (uint32_t i = 0; i < loops; ++i) {
     loops_.push_back(std::make_unique<Loop>(deps, i, loops, RandomSeed()));
   }
@@ -471,6 +478,7 @@ void ServerProcess::ShareMemory() {
   need_.read_records += store.found - std::exchange(found_in_store_, store.found);
   const MemoryPlan plan = PlanMemory(memory_.all_bytes, need_);
   store_->SetBlockCacheBytes(plan.block_bytes);
+  if (need_.body_bytes != 0) store_->SetPageCacheBytes(PageCacheLimit(memory_.all_bytes));
   records.set_bytes_max(plan.record_bytes);
 }
 

@@ -59,6 +59,7 @@ Loop::Loop(const Deps& deps, uint32_t index, uint32_t loops, uint64_t seed)
     : deps_(deps),
       index_(index),
       loops_(loops),
+      async_loads_(deps.new_async_loads()),
       inbox_(Init(&uv_), [this] { OnWake(); }),
       node_(deps.shared, index, seed),
       links_(*this, deps.handshake, index, loops, seed + 1),
@@ -75,6 +76,11 @@ Loop::Loop(const Deps& deps, uint32_t index, uint32_t loops, uint64_t seed)
   });
   uv_check_start(&after_poll_, [](uv_check_t* handle) {
     LoopOf(reinterpret_cast<uv_handle_t*>(handle)).EndTurn();
+  });
+  CHECK(uv_poll_init(&uv_, &async_loaded_, async_loads_->descriptor()) == 0);
+  async_loaded_.data = this;
+  uv_poll_start(&async_loaded_, UV_READABLE, [](uv_poll_t* handle, int, int) {
+    LoopOf(reinterpret_cast<uv_handle_t*>(handle)).TakeAsyncLoads();
   });
   SetTick(kTickMs);
 }
@@ -342,7 +348,7 @@ void Loop::EndTurn() {
     ReleaseGated(durable);
     FlushConnections(durable);
     links_.Flush();
-    LoadOnWorkers();
+    if (!load_.empty()) BeginLoads();
     if (!touched_.empty() || !node_.outbox().empty() || node_.WantsEndTurn()) {
       DrainOutbox();
       continue;
@@ -462,6 +468,8 @@ void Loop::CloseAll() {
   uv_close(reinterpret_cast<uv_handle_t*>(&after_poll_), nullptr);
   uv_close(reinterpret_cast<uv_handle_t*>(&next_turn_), nullptr);
   uv_close(reinterpret_cast<uv_handle_t*>(&tick_), nullptr);
+  uv_close(reinterpret_cast<uv_handle_t*>(&async_loaded_), nullptr);
+  async_loads_ = nullptr;
 }
 
 }  // namespace kindred

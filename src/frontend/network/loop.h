@@ -41,6 +41,7 @@
 #include "network/tls_context.h"
 #include "network/turned_away.h"
 #include "node/node.h"
+#include "store/async_loads.h"
 #include "system/wall_clock.h"
 #include "system/worker_pool.h"
 
@@ -59,6 +60,7 @@ class Loop final : public LoopHost {
                                      std::vector<std::string>* values,
                                      std::span<const uint8_t> omits_bodies)>
         try_load;
+    std::function<std::unique_ptr<AsyncLoads>()> new_async_loads;
     WorkerPool& workers;
     WorkerPool& script_workers;  // for what may take as long as it likes
     const HandshakeSettings& handshake;
@@ -179,6 +181,8 @@ class Loop final : public LoopHost {
   void RouteSends(std::vector<Outbox::Send>& sends);
   void RouteHandovers(std::vector<Outbox::Handover>& handovers);
   void RunTask(Outbox::Task task);
+  void BeginLoads();
+  void TakeAsyncLoads();
   void LoadOnWorkers();
   void LoadAlone(std::string key);
   void ScanOnWorker(Outbox::Scan scan);
@@ -215,6 +219,8 @@ class Loop final : public LoopHost {
   uv_check_t after_poll_{};
   uv_idle_t next_turn_{};  // runs, and keeps the loop from sleeping, while connections wait for it
   uv_timer_t tick_{};
+  std::unique_ptr<AsyncLoads> async_loads_;  // null after the end
+  uv_poll_t async_loaded_{};
   ReadBuffer read_buffer_;
   Inbox inbox_;
   Node node_;

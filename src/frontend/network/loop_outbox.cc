@@ -118,6 +118,23 @@ void Loop::RunTask(Outbox::Task task) {
   if (!deps_.script_workers.Post(run)) run();
 }
 
+void Loop::BeginLoads() {
+  std::erase_if(load_, [this](const Outbox::Load& load) {
+    return !load.omits_body && async_loads_->Begin(load.key);
+  });
+  async_loads_->Submit();
+  LoadOnWorkers();
+}
+
+void Loop::TakeAsyncLoads() {
+  OnArrival();
+  async_loads_->Take([this](const std::string& key, Found found, std::string_view value) {
+    if (found == Found::kNotInMemory) return LoadAlone(key);
+    node_.OnLoaded(key, found, value, now_ms());
+  });
+  OnInput();
+}
+
 // What one turn wants is looked up by one task, and wakes the loop once: that saves a change of
 // threads for each. Much is dealt to several workers.
 void Loop::LoadOnWorkers() {

@@ -13,6 +13,7 @@
 #include <filesystem>
 #include <mutex>
 #include <system_error>
+#include <vector>
 
 #include "rocks/page_cache_reads.h"
 
@@ -21,6 +22,7 @@ namespace {
 
 // Without a sync, the kernel is told to write each such piece, or the next sync would take long.
 constexpr uint64_t kWrittenBackBytes = 1u << 20;
+constexpr size_t kDirectWriteBytesMin = 64u << 10;
 
 struct alignas(kFilePageBytes) AlignedBytes {
   std::array<char, size_t{2} << 20> bytes;
@@ -29,10 +31,15 @@ struct alignas(kFilePageBytes) AlignedBytes {
 }  // namespace
 
 struct SegmentFolder::File {
-  explicit File(int opened) : descriptor(opened) {}
-  ~File() { close(descriptor); }
+  explicit File(int opened, int opened_direct = -1) : descriptor(opened), direct(opened_direct) {}
+  ~File() {
+    close(descriptor);
+    if (direct >= 0) close(direct);
+  }
 
   const int descriptor;
+  const int direct;       // -1: there is none
+  std::string last_page;  // before `end`, if a direct write was the last
   std::atomic<bool> is_dirty{false};
   std::atomic<uint64_t> written_back{0}, end{0};
 };
@@ -70,6 +77,12 @@ std::shared_ptr<SegmentFolder::File> SegmentFolder::FindOpen(uint64_t segment) c
   return found == open_.end() ? nullptr : found->second;
 }
 
+std::shared_ptr<const int> SegmentFolder::DirectDescriptor(uint64_t segment) const {
+  const std::shared_ptr<File> file = FindOpen(segment);
+  if (file == nullptr || file->direct < 0) return nullptr;
+  return {file, &file->direct};
+}
+
 std::shared_ptr<SegmentFolder::File> SegmentFolder::Open(uint64_t segment, int flags) {
   if (auto file = FindOpen(segment)) return file;
   const std::string path = PathOf(segment);
@@ -79,15 +92,19 @@ std::shared_ptr<SegmentFolder::File> SegmentFolder::Open(uint64_t segment, int f
   // A new access time may wait for the journal. Only the file's owner can turn that off.
   fcntl(descriptor, F_SETFL, O_NOATIME);
   posix_fadvise(descriptor, 0, 0, POSIX_FADV_RANDOM);
-  std::shared_ptr<File> file = std::make_shared<File>(descriptor), closed;
+  const int direct = open(path.c_str(), O_RDWR | O_DIRECT | O_CLOEXEC);
+  if (direct >= 0) fcntl(direct, F_SETFL, O_DIRECT | O_NOATIME);
+  std::shared_ptr<File> file = std::make_shared<File>(descriptor, direct);
+  std::vector<std::shared_ptr<File>> closed;  // after the lock
   {
     std::lock_guard lock(mutex_);
-    const auto clean =
-        open_.size() < open_max_ ? open_.end() : std::ranges::find_if(open_, [](const auto& each) {
-          return each.second.use_count() == 1 && !each.second->is_dirty;
-        });
-    if (clean != open_.end()) closed = std::move(open_.extract(clean).mapped());
-    open_.try_emplace(segment, file);
+    for (auto next = open_.begin(); next != open_.end() && open_.size() >= open_max_;) {
+      const auto each = next++;
+      if (each->second.use_count() == 1 && !each->second->is_dirty)
+        closed.push_back(std::move(open_.extract(each).mapped()));
+    }
+    // Whoever has opened it meanwhile may be its writer.
+    closed.push_back(std::exchange(file, open_.try_emplace(segment, file).first->second));
   }
   // A reader may open a segment just while it goes, and must not keep its space.
   if (access(path.c_str(), F_OK) != 0) Close(segment);
@@ -121,6 +138,7 @@ absl::Status SegmentFolder::Write(uint64_t segment, uint64_t offset, std::string
                     SYNC_FILE_RANGE_WRITE);
     file->written_back = until;
   }
+  if (!bytes.empty()) file->last_page.clear();
   while (!bytes.empty()) {
     const ssize_t written = TEMP_FAILURE_RETRY(
         pwrite(file->descriptor, bytes.data(), bytes.size(), static_cast<off_t>(offset)));
@@ -134,22 +152,36 @@ absl::Status SegmentFolder::Write(uint64_t segment, uint64_t offset, std::string
 
 // What a direct write does not take goes through the page cache, which also reports the error.
 absl::Status SegmentFolder::WriteToSync(uint64_t segment, uint64_t offset, std::string_view bytes) {
-  if (bytes.size() < kLargeWriteBytes || offset % kFilePageBytes != 0 ||
-      bytes.size() % kFilePageBytes != 0)
-    return Write(segment, offset, bytes);
-  const int descriptor = open(PathOf(segment).c_str(), O_WRONLY | O_DIRECT | O_CLOEXEC);
-  if (descriptor < 0) return Write(segment, offset, bytes);
-  const File direct(descriptor);
+  const std::shared_ptr<File> file = Open(segment, O_CREAT);
+  const bool is_direct = file != nullptr && file->direct >= 0 &&
+                         (bytes.size() >= kDirectWriteBytesMin || bypasses_cache()) &&
+                         (offset + bytes.size()) % kFilePageBytes == 0;
+  const size_t written = is_direct ? WriteDirectly(*file, offset, bytes) : 0;
+  return Write(segment, offset + written, bytes.substr(written));
+}
+
+// Returns how many it has written. What its first page had before `offset` is written once more, as
+// the kernel would do. REQUIRES: the bytes end with a page
+size_t SegmentFolder::WriteDirectly(File& file, uint64_t offset, std::string_view bytes) {
   thread_local const auto aligned = std::make_unique<AlignedBytes>();
-  while (!bytes.empty()) {
-    const size_t piece = bytes.copy(aligned->bytes.data(), aligned->bytes.size());
-    if (pwrite(descriptor, aligned->bytes.data(), piece, static_cast<off_t>(offset)) !=
-        static_cast<ssize_t>(piece))
-      break;
-    bytes.remove_prefix(piece);
-    offset += piece;
+  char* const pages = aligned->bytes.data();
+  size_t kept = offset % kFilePageBytes, written = 0;
+  if (kept != 0 && !file.last_page.empty() && file.end == UpToPage(offset)) {
+    file.last_page.copy(pages, kept);
+  } else if (kept != 0 && pread(file.descriptor, pages, kept, static_cast<off_t>(offset - kept)) !=
+                              static_cast<ssize_t>(kept)) {
+    return 0;
   }
-  return Write(segment, offset, bytes);
+  file.last_page.clear();
+  for (; written < bytes.size(); kept = 0) {
+    const size_t piece = bytes.copy(pages + kept, aligned->bytes.size() - kept, written);
+    if (pwrite(file.direct, pages, kept + piece, static_cast<off_t>(offset + written - kept)) !=
+        static_cast<ssize_t>(kept + piece))
+      break;
+    written += piece;
+    file.last_page.assign(pages + kept + piece - kFilePageBytes, kFilePageBytes);
+  }
+  return written;
 }
 
 absl::Status SegmentFolder::Sync(uint64_t segment) {

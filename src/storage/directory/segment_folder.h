@@ -1,12 +1,15 @@
-// The segments of the value log, as files `NNNNNN.vlog` in the data directory. They are read
-// through the page cache. Within a PageCacheOnly scope (rocks/page_cache_reads.h), a Read that
-// would wait is refused. A large write of whole pages that is synced at once uses direct I/O, where
-// the file system has it.
+// The segments of the value log, as files `NNNNNN.vlog` in the data directory. Read goes through
+// the page cache. Within a PageCacheOnly scope (rocks/page_cache_reads.h), one that would wait is
+// refused. A large write that is synced at once uses direct I/O, where the file system has it.
 //
-// Threads: any.
+// A log that is far larger than memory *bypasses* the page cache, which would cost more than it
+// saves: small writes are direct too, and so are the reads of disk/direct_loads.h.
+//
+// Threads: any, but one writer for a segment.
 #ifndef KINDRED_DIRECTORY_SEGMENT_FOLDER_H_
 #define KINDRED_DIRECTORY_SEGMENT_FOLDER_H_
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -24,11 +27,17 @@ namespace kindred {
 
 class SegmentFolder final : public SegmentFiles {
  public:
-  // Beyond `open_max` it closes files again, but none that is to be synced.
+  // Beyond `open_max` it closes files again, but none that is to be synced. Each has two
+  // descriptors.
   SegmentFolder(std::string dir, size_t open_max) : dir_(std::move(dir)), open_max_(open_max) {}
 
   absl::StatusOr<SegmentFileSizes> List() const;
   std::string PathOf(uint64_t segment) const;
+
+  bool bypasses_cache() const { return bypasses_cache_.load(std::memory_order_relaxed); }
+  void set_bypasses_cache(bool bypasses) { bypasses_cache_ = bypasses; }
+  // It stays open while it is held. Null: the segment is not open, or has no direct I/O.
+  std::shared_ptr<const int> DirectDescriptor(uint64_t segment) const;
 
   absl::Status Create(uint64_t segment, uint64_t reused) override;
   absl::Status Write(uint64_t segment, uint64_t offset, std::string_view bytes) override;
@@ -46,10 +55,12 @@ class SegmentFolder final : public SegmentFiles {
   // Null: see errno.
   std::shared_ptr<File> Open(uint64_t segment, int flags = 0);
   void Close(uint64_t segment);
+  size_t WriteDirectly(File& file, uint64_t offset, std::string_view bytes);
   absl::Status ErrorOf(std::string_view action, uint64_t segment) const;
 
   const std::string dir_;
   const size_t open_max_;
+  std::atomic<bool> bypasses_cache_{false};
   mutable SharedMutex mutex_;
   absl::flat_hash_map<uint64_t, std::shared_ptr<File>> open_ GUARDED_BY(mutex_);
 };

@@ -19,6 +19,7 @@
 #include "directory/data_directory.h"
 #include "directory/disk_probe.h"
 #include "directory/reserve.h"
+#include "disk/direct_loads.h"
 #include "disk/log_walks.h"
 #include "disk/page_reader.h"
 #include "disk/rocks_index.h"
@@ -157,7 +158,7 @@ SegmentSizes SegmentSizesFor(const std::string& dir, const RocksSettings& settin
 }
 
 // The value log gets a third of the files that the store may keep open.
-size_t OpenSegmentsMax(const RocksSettings& settings) {
+size_t SegmentDescriptorsMax(const RocksSettings& settings) {
   return settings.open_files_max < 0 ? SIZE_MAX : static_cast<size_t>(settings.open_files_max / 3);
 }
 
@@ -174,7 +175,7 @@ absl::StatusOr<std::unique_ptr<RocksStore>> RocksStore::Open(const std::string& 
                                                              const RocksSettings& settings) {
   RocksSettings of_rocksdb = settings;
   if (settings.open_files_max >= 0)
-    of_rocksdb.open_files_max -= static_cast<int>(OpenSegmentsMax(settings));
+    of_rocksdb.open_files_max -= static_cast<int>(SegmentDescriptorsMax(settings));
   auto database = Database::Open(dir, of_rocksdb);
   if (!database.ok()) return database.status();
   SummaryLogs logs;
@@ -206,7 +207,7 @@ RocksStore::RocksStore(std::unique_ptr<Database> database, const RocksSettings& 
                        SummaryLogs logs, const SegmentFileSizes& segments)
     : settings_(settings),
       database_(std::move(database)),
-      segments_(dir(), OpenSegmentsMax(settings)),
+      segments_(dir(), SegmentDescriptorsMax(settings) / 2),
       value_log_(segments_, segments, logs.segments.summary(), SegmentSizesFor(dir(), settings)),
       lacks_segment_(MissingSegment(logs.segments.summary(), segments) != 0),
       stored_keys_(*database_, settings.memtable_bytes / 2),
@@ -249,22 +250,33 @@ void RocksStore::Close() {
 void RocksStore::RenewReadBudget() { read_budget_bytes = kReadBudgetBytes; }
 
 Found RocksStore::Get(Column column, std::string_view key, std::string* value) {
-  return GetAtOnce(column, key, value, /*omits_body=*/false);
+  return GetAtOnce(column, key, value, Wanted::kWhole);
 }
 
 Found RocksStore::GetHeader(std::string_view key, std::string* value) {
-  return GetAtOnce(Column::kRecords, key, value, /*omits_body=*/true);
+  return GetAtOnce(Column::kRecords, key, value, Wanted::kHeader);
+}
+
+std::unique_ptr<AsyncLoads> RocksStore::NewAsyncLoads() {
+  const auto look_up = [this](std::string_view key, std::string* stored) {
+    return GetAtOnce(Column::kRecords, key, stored, Wanted::kHeaderWithLocator);
+  };
+  return std::make_unique<DirectLoads>(segments_, look_up, settings_.is_valid);
 }
 
 Found RocksStore::GetAtOnce(Column column, std::string_view key, std::string* value,
-                            bool omits_body) {
-  lookups_.fetch_add(1, std::memory_order_relaxed);
+                            Wanted wanted) {
+  // That is a part of a load, which is counted already.
+  const bool keeps_locator = wanted == Wanted::kHeaderWithLocator;
+  if (!keeps_locator) lookups_.fetch_add(1, std::memory_order_relaxed);
   const bool is_record = column == Column::kRecords;
   if (is_record && !stored_keys_.MayHave(key)) return Found::kMissing;
   const bool reads_files = read_budget_bytes != 0 && PageCacheOnly::IsAdvisable();
-  MemoryOdds& odds = omits_body ? header_odds_ : reads_files ? page_cache_odds_ : block_cache_odds_;
+  MemoryOdds& of_whole = reads_files ? page_cache_odds_ : block_cache_odds_;
+  MemoryOdds& of_header = keeps_locator ? locator_odds_ : header_odds_;
+  MemoryOdds& odds = wanted == Wanted::kWhole ? of_whole : of_header;
   if (!odds.IsWorthALook()) {
-    loads_.fetch_add(1, std::memory_order_relaxed);
+    if (!keeps_locator) loads_.fetch_add(1, std::memory_order_relaxed);
     return Found::kNotInMemory;
   }
   const rocksdb::Status status =
@@ -278,11 +290,11 @@ Found RocksStore::GetAtOnce(Column column, std::string_view key, std::string* va
         };
         value->clear();
         rocksdb::Status first = append(handle);
-        if (!first.ok() || !is_record || !HasHeader(*value)) return first;
+        if (!first.ok() || !is_record || keeps_locator || !HasHeader(*value)) return first;
         const std::optional<Locator> locator = TakeLocator(value);
-        if (omits_body) return first;
+        if (wanted == Wanted::kHeader) return first;
         if (locator.has_value()) {
-          if (!reads_files || locator->patches != 0 ||
+          if (!reads_files || segments_.bypasses_cache() || locator->patches != 0 ||
               locator->value_bytes > PageCacheOnly::kReadBytesMax)
             return rocksdb::Status::Incomplete();
           return FromPageCache(*value, [&] { return ReadBody(key, *locator, value); });
@@ -295,7 +307,8 @@ Found RocksStore::GetAtOnce(Column column, std::string_view key, std::string* va
   odds.Note(found != Found::kNotInMemory);
   if (is_record && found == Found::kMissing) stored_keys_.NoteMisses(1);
   if (found == Found::kFound) found_.fetch_add(1, std::memory_order_relaxed);
-  if (found == Found::kNotInMemory) loads_.fetch_add(1, std::memory_order_relaxed);
+  if (found == Found::kNotInMemory && !keeps_locator)
+    loads_.fetch_add(1, std::memory_order_relaxed);
   return found;
 }
 
@@ -654,6 +667,11 @@ void RocksStore::SetBlockCacheBytes(uint64_t bytes) {
     return rocksdb::Status::OK();
   };
   database_->Read(Column::kRecords, resize).PermitUncheckedError();
+}
+
+void RocksStore::SetPageCacheBytes(uint64_t bytes) {
+  constexpr uint64_t kFarLarger = 4;
+  segments_.set_bypasses_cache(value_log_figures().live_bytes / kFarLarger > bytes);
 }
 
 std::string RocksStore::Property(const std::string& name) const {

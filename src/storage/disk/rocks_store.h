@@ -39,6 +39,7 @@
 #include "disk/log_reclaim_thread.h"
 #include "disk/memory_odds.h"
 #include "rocks/rocks_options.h"
+#include "store/async_loads.h"
 #include "store/store.h"
 
 namespace kindred {
@@ -67,6 +68,8 @@ class RocksStore : public Store {
   // `omits_bodies` has a flag for each key, or is empty.
   std::vector<Found> TryLoad(std::span<const std::string> keys, std::vector<std::string>* values,
                              std::span<const uint8_t> omits_bodies = {});
+  // For one loop, which destroys it before Close.
+  std::unique_ptr<AsyncLoads> NewAsyncLoads();
   std::vector<std::string> LoadAll(Column column, std::span<const std::string_view> keys) override;
   std::vector<std::string> LoadHeaders(std::span<const std::string_view> keys) override;
   Page Scan(const ScanRequest& request) override;
@@ -126,6 +129,8 @@ class RocksStore : public Store {
   };
   MemoryFigures memory() const;
   void SetBlockCacheBytes(uint64_t bytes);
+  // So much could the kernel cache. A value log that is far larger bypasses that cache.
+  void SetPageCacheBytes(uint64_t bytes);
 
   // One of RocksDB's properties, such as "rocksdb.total-sst-files-size", for all columns together
   // if it is a number, else for the records. Empty if there is no such property.
@@ -148,7 +153,8 @@ class RocksStore : public Store {
                            const rocksdb::Snapshot* snapshot = nullptr) const;
   void ReadBodiesTogether(std::span<const std::string> keys, std::vector<size_t>* wanted,
                           std::span<std::string> values, std::span<Found> found) const;
-  Found GetAtOnce(Column column, std::string_view key, std::string* value, bool omits_body);
+  enum class Wanted { kWhole, kHeader, kHeaderWithLocator };
+  Found GetAtOnce(Column column, std::string_view key, std::string* value, Wanted wanted);
   std::vector<std::string> LoadUncached(Column column, std::span<const std::string_view> keys,
                                         bool omits_bodies);
   rocksdb::Status VerifyTable(uint32_t share, uint32_t shares, uint64_t after, VerifiedFile* next);
@@ -170,7 +176,7 @@ class RocksStore : public Store {
   LogReclaimThread log_reclaimer_;
   std::atomic<bool> started_{false};
   MemoryOdds block_cache_odds_, page_cache_odds_;
-  MemoryOdds header_odds_;  // headers may all be in memory while no body is
+  MemoryOdds header_odds_, locator_odds_;  // headers may all be in memory while no body is
   std::atomic<uint64_t> lookups_{0};
   std::atomic<uint64_t> loads_{0};
   std::atomic<uint64_t> found_{0};

@@ -7,13 +7,6 @@
 #include "vlog/body_format.h"
 
 namespace kindred {
-namespace {
-
-uint64_t UpToPage(uint64_t offset) {
-  return (offset + kFilePageBytes - 1) / kFilePageBytes * kFilePageBytes;
-}
-
-}  // namespace
 
 BodyPlace Appender::Add(std::string_view key, size_t bytes_max, Encode encode) {
   Extent& extent = ExtentFor(bytes_max);
@@ -61,7 +54,6 @@ Appended Appender::TakeAppended() {
     appended.listings.push_back({ListingKey(segment, extent.offset), std::move(extent.listing)});
     appended.changes.push_back({SegmentChange::What::kUse, segment, extent.offset + bytes});
     appended.changes.push_back({SegmentChange::What::kLive, segment, bytes});
-    if (segment == open_.segment && bytes >= kLargeWriteBytes) end_ = UpToPage(end_);
   }
   return appended;
 }

@@ -18,8 +18,8 @@
 namespace kindred {
 
 inline constexpr size_t kFilePageBytes = 4096;
-// Behind a write of this size the next begins a page, so that both may bypass the page cache.
-inline constexpr size_t kLargeWriteBytes = 64u << 10;
+inline uint64_t DownToPage(uint64_t offset) { return offset / kFilePageBytes * kFilePageBytes; }
+inline uint64_t UpToPage(uint64_t offset) { return DownToPage(offset + kFilePageBytes - 1); }
 
 class SegmentFiles {
  public:

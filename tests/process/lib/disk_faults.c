@@ -13,6 +13,8 @@
  *
  * With `cut`, the power fails at the next sync: the process is killed, and the value log loses the
  * later half of the writes that are not synced. Other files lose nothing.
+ *
+ * If KINDRED_MEMINFO names a file, the process reads that as /proc/meminfo.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -227,6 +229,8 @@ int open(const char* path, int flags, ...) {
   const mode_t mode = flags & (O_CREAT | O_TMPFILE) ? va_arg(rest, mode_t) : 0;
   va_end(rest);
   FAIL_IF(fault("open", path));
+  const char* meminfo = getenv("KINDRED_MEMINFO");
+  if (meminfo != NULL && strcmp(path, "/proc/meminfo") == 0) path = meminfo;
   const int file = (int)syscall(SYS_openat, AT_FDCWD, path, flags, mode);
   if (file >= 0 && file < FILES_MAX) synced[file] = 0;
   return file;

@@ -22,6 +22,13 @@ class FaultyDisk:
         source = os.path.join(os.path.dirname(os.path.abspath(__file__)), "disk_faults.c")
         subprocess.run(["cc", "-shared", "-fPIC", "-O1", "-o", self.library, source], check=True)
         self._number = 0
+        self.environment = [f"LD_PRELOAD={self.library}", f"KINDRED_DISK_FAULTS={self.faults}"]
+
+    def leave_no_page_cache(self):
+        """Its servers see no available memory, so their value logs bypass the page cache."""
+        with open("/proc/meminfo") as real, open(self.faults + ".meminfo", "w") as file:
+            file.write(real.readline() + "MemAvailable: 1 kB\n")
+        self.environment.append(f"KINDRED_MEMINFO={file.name}")
 
     def fail(self, call, error, times=-1, files="/node/"):
         """The next `times` of these calls on such files fail; -1: all, until end()."""
@@ -44,8 +51,7 @@ class FaultyServer(Server):
         self.disk = disk
 
     def command(self, *more):
-        return ["env", f"LD_PRELOAD={self.disk.library}",
-                f"KINDRED_DISK_FAULTS={self.disk.faults}", *super().command(*more)]
+        return ["env", *self.disk.environment, *super().command(*more)]
 
 
 ERRORS = {name: getattr(errno, name) for name in ("EIO", "EDQUOT", "EINTR", "EMFILE", "ENOSPC")}

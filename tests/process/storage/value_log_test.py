@@ -199,10 +199,17 @@ def test_many_kills_lose_nothing_however_the_node_syncs(directory):
     kills(directory, 10, "always", "everysec", "no")
 
 
-def power_cuts(directory, lives, policy):
+def reads_directly(server):
+    return "[aio]" in pathlib.Path(f"/proc/{server.pid}/maps").read_text()
+
+
+def power_cuts(directory, lives, policy, has_page_cache=True):
     disk, server = faulty_node(directory, "--appendfsync", policy)
+    if not has_page_cache:
+        disk.leave_no_page_cache()
 
     def cut():
+        wait_until(lambda: reads_directly(server) != has_page_cache)
         disk.fail("cut", errno.EIO)
         server.process.wait(60)
         disk.end()
@@ -212,6 +219,35 @@ def power_cuts(directory, lives, policy):
 
 def test_many_power_cuts_lose_nothing(directory):
     power_cuts(directory, 10, "always")
+
+
+def test_a_power_cut_loses_nothing_of_a_log_that_bypasses_the_page_cache(directory):
+    power_cuts(directory, 2, "always", has_page_cache=False)
+
+
+def test_many_power_cuts_of_a_log_that_bypasses_the_page_cache(directory):
+    for policy in "always", "everysec":
+        os.mkdir(folder := os.path.join(directory, policy))
+        power_cuts(folder, 8, policy, has_page_cache=False)
+
+
+def test_a_log_that_bypasses_the_page_cache_loses_nothing_when_writes_and_syncs_fail(directory):
+    disk, server = faulty_node(directory)
+    disk.leave_no_page_cache()
+    writers = [Writer(number) for number in range(3)]
+    with working(server.start().wait_ready(), writers):
+        wait_until(lambda: reads_directly(server))
+    with server.client(timeout=60) as client:
+        for turn, call in enumerate(("sync", "write") * 2):
+            client("set", "before", value("before", turn))
+            disk.fail(call, errno.EIO, times=1, files=".vlog")
+            client.pipeline([("set", "failing", value("failing", turn))])
+            wait_until(lambda t=turn: client.pipeline([("set", "after", value("after", t))]) == ["OK"])
+    server.kill()
+    server.start().wait_ready()
+    assert not wrong_keys(server, {"before": turn, "after": turn})
+    for writer in writers:
+        writer.check(server)
 
 
 def test_a_power_cut_under_everysec_leaves_an_earlier_state(directory):
