@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_join.h"
 #include "backup/download_pace.h"
+#include "backup/page_tally.h"
 #include "fmt/format.h"
 #include "import/import_file.h"
 #include "replica/stored_entries.h"
@@ -108,6 +109,7 @@ class Download {
       while (status.ok() && !file_.owed().empty()) status = CopyBodies();
     }
     if (status.ok()) status = CheckFinished(source.is_partial);
+    if (status.ok() && !source.is_partial) status = pages_.Check(summary_.databases);
     if (status.ok()) status = AddDigests();
     if (status.ok()) status = file_.Add(kFunctionsEntry, *functions);
     if (status.ok() && !indexes->empty()) status = file_.Add(kIndexesEntry, *indexes);
@@ -186,7 +188,7 @@ class Download {
     const auto keeps = [&](std::string_view key, std::string_view bytes) {
       const std::optional<Record> record = DecodeStoredRecord(bytes);
       if (record.has_value() && std::ranges::all_of(record->versions, is_dead)) return false;
-      Count(key);
+      Count(key, bytes);
       return true;
     };
     absl::Status status = file_.Keep(KeyOfSlot(slot_), KeyOfSlot(slot_ + 1), keeps);
@@ -261,7 +263,7 @@ class Download {
       if (only_collections_ && !HoldsCollection(key, record)) continue;
       absl::Status status = is_large ? AddOutline(key, record) : file_.Add(key, record);
       if (!status.ok()) return status;
-      Count(key);
+      Count(key, record);
     }
     return absl::OkStatus();
   }
@@ -283,8 +285,10 @@ class Download {
     return absl::OkStatus();
   }
 
-  void Count(std::string_view record_key) {
-    if (!IsRecordKey(record_key) || IsPageKey(record_key)) return;
+  void Count(std::string_view record_key, std::string_view record) {
+    if (!IsRecordKey(record_key)) return;
+    pages_.Add(record_key, record, summary_.time_ms);
+    if (IsPageKey(record_key)) return;
     NoteIfUnfinished(record_key.substr(kRecordKeyPrefixBytes));
     ++summary_.keys;
     summary_.used_dbs |= 1u << DbOf(record_key);
@@ -311,6 +315,7 @@ class Download {
   const JobControl& control_;
   RateLimiter limiter_;
   SnapshotSummary summary_;
+  PageTally pages_;
   DigestsOfSlots digests_ = DigestsOfSlots(kSlots);
   bool only_collections_ = false;
   std::vector<bool> wanted_;  // see SnapshotSource::slots

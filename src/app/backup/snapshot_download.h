@@ -3,6 +3,7 @@
 //
 // Slots that have the same digest as in the base are not read, nor are the large values that it
 // has. Without a rate limit it goes at the pace that the nodes tell (repair/pacer.h).
+// Unless it is partial, it fails if a collection lacks pages (backup/page_tally.h).
 //
 // Errors are sentences for the user. Runs on the calling thread.
 #ifndef KINDRED_BACKUP_SNAPSHOT_DOWNLOAD_H_

@@ -10,7 +10,7 @@ from kindred import SLOWNESS, Cluster, ReplyError, Server, info, run, run_binary
 from large_collections import fill, is_whole
 from load import Load
 from ports import free_port
-from snapshots import address, fill_strings, succeeds, write_all
+from snapshots import address, fails, fill_strings, succeeds, write_all
 
 KEYS = [f"key:{n}" for n in range(200)]
 SMALL = ("--vnodes", 64, "--threads", 1)
@@ -315,6 +315,7 @@ def test_a_collection_that_lacks_pages_is_named_and_left_out(directory):
     assert '"torn" of database 0 lacks pages' in succeeds(
         "export", address(cluster[0]), f"{directory}/a.rdb", "--partial")
     assert 'the key "torn" of database 0' in succeeds("recover", address(cluster[0]), "--force")
+    fails('the key "torn" of database 0', "backup", address(cluster[0]), f"{directory}/backup")
     write_all(cluster[0], [("del", "torn")])
     succeeds("backup", address(cluster[0]), f"{directory}/backup", "--verify")
 
