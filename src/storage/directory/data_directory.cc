@@ -166,10 +166,11 @@ absl::Status CheckLogs(const std::string& dir, const RocksSettings& settings) {
   const auto damage = FindDamage(dir, settings);
   if (!damage.ok()) return damage.status();
   if (damage->empty()) return absl::OkStatus();
-  return absl::DataLossError(
-      fmt::format("the log {} is damaged at byte {}, and starting would drop all later writes; "
-                  "`kindred salvage {}` recovers the intact ones",
-                  damage->front().path, damage->front().offset, dir));
+  return absl::DataLossError(fmt::format(
+      "the log {} is damaged at byte {}, and starting would drop all later writes; "
+      "a member of a cluster refills itself from the others. If there is no other copy, "
+      "`kindred salvage {}` recovers the intact writes",
+      damage->front().path, damage->front().offset, dir));
 }
 
 // Looks at the column families that are there, before anything is changed.

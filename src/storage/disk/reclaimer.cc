@@ -110,7 +110,9 @@ void Reclaimer::Report(const DeadBytes& dead) {
 
 uint64_t Reclaimer::FreeBytesNeeded() const {
   const uint64_t to_open = BytesToOpen(database_.dir(), settings_);
-  return std::max<uint64_t>(settings_.disk_reserve_bytes,
+  const uint64_t kept_for_log = database_.has_value_log() ? 2 * log_->segment_bytes() : 0;
+  return kept_for_log +
+         std::max<uint64_t>(settings_.disk_reserve_bytes,
                             to_open + 2 * LeastFreeBytes(settings_) + scratch_bytes_kept_);
 }
 
@@ -300,8 +302,7 @@ void Reclaimer::Measure() {
       ScratchBytesKept(records_.bytes.tables + bodies_.bytes.tables,
                        records_.bytes.blobs + bodies_.bytes.blobs, settings_.memtable_bytes);
   const uint64_t free_bytes = free_bytes_();
-  const uint64_t kept_for_log = database_.has_value_log() ? 2 * log_->segment_bytes() : 0;
-  policy_.room_bytes = MinusOrZero(free_bytes, FreeBytesNeeded() + kept_for_log);
+  policy_.room_bytes = MinusOrZero(free_bytes, FreeBytesNeeded());
   scratch_bytes_ = MinusOrZero(free_bytes, BytesToOpen(database_.dir(), settings_));
 
   const uint64_t all = records_.bytes.all() + bodies_.bytes.all();

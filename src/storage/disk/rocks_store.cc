@@ -194,10 +194,11 @@ absl::StatusOr<std::unique_ptr<RocksStore>> RocksStore::Open(const std::string& 
     return absl::UnavailableError(ExplainUnreadable(dir, std::string(segments.status().message())));
   const uint64_t missing = MissingSegment(logs.segments.summary(), *segments);
   if (missing != 0 && !settings.accepts_log_gaps) {
-    return absl::DataLossError(
-        fmt::format("the file {} is missing; put it back, or `kindred salvage {}` drops the keys "
-                    "whose values it had",
-                    folder.PathOf(missing), dir));
+    return absl::DataLossError(fmt::format(
+        "the file {} is missing; a member of a cluster refills itself from the others. "
+        "If there is no other copy, put the file back, or `kindred salvage {}` drops the "
+        "keys whose values it had",
+        folder.PathOf(missing), dir));
   }
   return std::unique_ptr<RocksStore>(
       new RocksStore(*std::move(database), settings, std::move(logs), *segments));
@@ -219,16 +220,16 @@ RocksStore::RocksStore(std::unique_ptr<Database> database, const RocksSettings& 
       kept_at_open_(logs.kept.summary()),
       commit_thread_(std::make_unique<CommitThread>(*database_, stored_keys_, reclaimer_,
                                                     value_log_, settings, std::move(logs))),
-      log_reclaimer_(
-          {*database_, value_log_, *commit_thread_, settings.memtable_bytes,
-           [this] {
-             const uint64_t free_bytes = FreeDiskBytes(dir());
-             const auto beyond = [&](uint64_t kept) {
-               return free_bytes - std::min(free_bytes, kept);
-             };
-             return LogPolicy::Space{beyond(FreeBytesNeeded()), beyond(LeastFreeBytes(settings_))};
-           },
-           [this](const rocksdb::Status& error) { NoteUnreadable(error); }}) {}
+      log_reclaimer_({*database_, value_log_, *commit_thread_, settings.memtable_bytes,
+                      [this] {
+                        const uint64_t free_bytes = FreeDiskBytes(dir());
+                        const auto beyond = [&](uint64_t kept) {
+                          return free_bytes - std::min(free_bytes, kept);
+                        };
+                        return LogPolicy::Space{beyond(reclaimer_.FreeBytesNeeded()),
+                                                beyond(LeastFreeBytes(settings_))};
+                      },
+                      [this](const rocksdb::Status& error) { NoteUnreadable(error); }}) {}
 
 void RocksStore::Start(CommitListeners listeners) {
   started_.store(true, std::memory_order_release);
@@ -610,8 +611,13 @@ void RocksStore::NoteUnreadable(const rocksdb::Status& error) {
   read_error_ = error;
   if (told_ms_ != 0 && now_ms < told_ms_ + kTellEveryMs) return;
   told_ms_ = now_ms;
-  Log(LogLevel::kWarning, "the disk is bad, a part of the data cannot be read: {}",
-      error.ToString());
+  const std::string advice = fmt::format(
+      ". Data on this node's disk is damaged. A member of a cluster refills itself from the "
+      "others. If there is no other copy, stop the node and run `kindred salvage {}`, which drops "
+      "damaged large values, or restore a backup",
+      dir());
+  Log(LogLevel::kWarning, "the disk is bad, a part of the data cannot be read: {}{}",
+      error.ToString(), error.IsCorruption() ? advice : "");
 }
 
 bool RocksStore::cannot_be_read() const {
@@ -619,14 +625,9 @@ bool RocksStore::cannot_be_read() const {
   return last_ms != 0 && SteadyMs() < last_ms + kForgetReadErrorMs;
 }
 
-uint64_t RocksStore::FreeBytesNeeded() const {
-  return reclaimer_.FreeBytesNeeded() +
-         (database_->has_value_log() ? 2 * value_log_.segment_bytes() : 0);
-}
-
 uint64_t RocksStore::RoomBytes() const {
   const uint64_t free_bytes = FreeDiskBytes(database_->dir());
-  const uint64_t need = FreeBytesNeeded();
+  const uint64_t need = reclaimer_.FreeBytesNeeded();
   if (free_bytes >= need) KeepReserve(database_->dir(), need);
   return free_bytes - std::min(free_bytes, need);
 }

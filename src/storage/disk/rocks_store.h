@@ -158,7 +158,6 @@ class RocksStore : public Store {
   std::vector<std::string> LoadUncached(Column column, std::span<const std::string_view> keys,
                                         bool omits_bodies);
   rocksdb::Status VerifyTable(uint32_t share, uint32_t shares, uint64_t after, VerifiedFile* next);
-  uint64_t FreeBytesNeeded() const;
   void NoteUnreadable(const rocksdb::Status& error);
   bool cannot_be_read() const;
 
