@@ -53,6 +53,7 @@ ProcessFacts ProcessHost::Measure() {
   facts.compaction_debt_bytes =
       store_.reclaimer().overdue_bytes() + log.debt_bytes +
       std::strtoull(store_.Property(kPendingCompactionBytes).c_str(), nullptr, 10);
+  facts.is_disk_damaged = store_.is_damaged();
   facts.write_limit_bytes_per_s = store_.throttle().bytes_per_s();
   facts.write_throttled_ms = store_.throttle().throttled() / std::chrono::milliseconds(1);
   const RocksStore::MemoryFigures memory = store_.memory();

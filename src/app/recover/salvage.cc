@@ -5,9 +5,16 @@
 #include <chrono>
 #include <filesystem>
 #include <functional>
+#include <optional>
+#include <set>
+#include <span>
+#include <string_view>
+#include <vector>
 
 #include "base/bytes.h"
+#include "base/hash.h"
 #include "base/quoted.h"
+#include "causal/collection_head.h"
 #include "causal/record.h"
 #include "directory/data_directory.h"
 #include "directory/salvage.h"
@@ -17,7 +24,10 @@
 #include "recover/rebuild_headers.h"
 #include "replica/stored_entries.h"
 #include "state/boot.h"
+#include "store/header.h"
 #include "store/keys.h"
+#include "topology/topology.h"
+#include "value/pages.h"
 #include "value/value.h"
 
 namespace kindred {
@@ -91,18 +101,55 @@ Batch NewSummaries(Store& store) {
   return batch;
 }
 
-bool HasValueLog(const std::string& dir) {
-  const auto meta = PeekAtMeta(dir);
-  return meta.ok() && std::ranges::any_of(*meta, [](const Entry& each) {
-           return each.key == kFormatKey && each.value >= std::string(1, kFormatOfValueLog);
-         });
+bool HasValueLog(std::span<const Entry> meta) {
+  return std::ranges::any_of(meta, [](const Entry& each) {
+    return each.key == kFormatKey && each.value >= std::string(1, kFormatOfValueLog);
+  });
 }
 
-void PrintDropped(const std::string& record_key) {
-  const RecordKeyFields fields = SplitRecordKey(record_key).value_or(RecordKeyFields());
-  fmt::print("dropped {}the key {} of database {}: its value is damaged or missing\n",
-             IsPageDb(fields.db) ? "a part of " : "", Quoted(OwnerOf(fields.key, fields.db)),
-             WithoutPageFlag(fields.db));
+// Drops the collection that has lost this page, unless that is gone already. Its other pages are
+// left to the reaper.
+void DropOwner(Store& store, std::string_view page_key, std::set<std::string>* dropped,
+               Batch* batch) {
+  const RecordKeyFields page = *SplitRecordKey(page_key);
+  const std::optional<PageName> name = PageName::Decode(page.key);
+  if (!name.has_value()) return;
+  const std::string key =
+      RecordKeyOf({page.slot, Hash32(name->owner), WithoutPageFlag(page.db), name->owner});
+  if (dropped->contains(key)) return;
+  const std::string_view keys[] = {key};
+  const std::string stored = store.LoadHeaders(keys).front();
+  const RecordHeader header = RecordHeader::Decode(stored).value_or(RecordHeader());
+  const Version* const value = Newest(header.outline());
+  if (value == nullptr || CollectionHead::Of(*value).tree != name->tree) return;
+  batch->Delete(Column::kRecords, key);
+  if (HasHeader(stored)) batch->Delete(Column::kBodies, key);
+  dropped->insert(key);
+}
+
+// Where no replica can bring a page back, its collection could be neither read nor backed up.
+void DropWholeCollections(Store& store, Rebuilt* rebuilt) {
+  std::set<std::string> dropped;
+  for (const std::string& key : rebuilt->dropped) {
+    if (!IsPageKey(key)) dropped.insert(key);
+  }
+  for (const std::string& key : rebuilt->dropped) {
+    if (IsPageKey(key)) DropOwner(store, key, &dropped, &rebuilt->batch);
+  }
+  rebuilt->dropped.assign(dropped.begin(), dropped.end());
+}
+
+void PrintDropped(std::span<const std::string> record_keys, const DatabaseMap& databases) {
+  for (const std::string& key : record_keys) {
+    const RecordKeyFields fields = SplitRecordKey(key).value_or(RecordKeyFields());
+    fmt::print("dropped {}the key {} of database {}: its value is damaged or missing\n",
+               IsPageDb(fields.db) ? "a part of " : "", Quoted(OwnerOf(fields.key, fields.db)),
+               databases.Named(WithoutPageFlag(fields.db)));
+  }
+  if (record_keys.empty()) return;
+  fmt::print(
+      "what no other node has, `kindred restore --match KEY --replace` brings back from a "
+      "backup\n");
 }
 
 // Once the store has been opened, its logs no longer show that a run was cut short.
@@ -116,7 +163,8 @@ void MarkUnfinished(const std::string& dir) {
 
 // Opening it brings what the logs hold into tables, and ends the logs. False: it has no gaps, and
 // all values are whole.
-absl::StatusOr<bool> OpenOnce(const std::string& dir, RocksSettings settings, bool has_gaps) {
+absl::StatusOr<bool> OpenOnce(const std::string& dir, RocksSettings settings,
+                              const Topology& topology, bool has_gaps) {
   if (has_gaps) MarkUnfinished(dir);
   settings.accepts_log_gaps = true;
   const auto store = RocksStore::Open(dir, settings);
@@ -129,12 +177,9 @@ absl::StatusOr<bool> OpenOnce(const std::string& dir, RocksSettings settings, bo
       RebuildHeaders(**store, std::bind_front(&RocksStore::SalvageBody, store->get()));
   if (!has_gaps && headers.batch.empty() && !(*store)->lacks_segment()) return false;
   MarkUnfinished(dir);
-  std::ranges::for_each(headers.dropped, PrintDropped);
-  if (std::ranges::any_of(headers.dropped, IsPageKey)) {
-    fmt::print(
-        "a collection that lacks a part cannot be read whole, and no backup of it can be restored: "
-        "unless another node has it, delete it, or restore it with --match and --replace\n");
-  }
+  if (topology.nodes().size() == 1 || topology.replicas_wanted() == 1)
+    DropWholeCollections(**store, &headers);
+  PrintDropped(headers.dropped, topology.databases());
   // Or two such members would agree that a key does not exist.
   if (!headers.dropped.empty()) headers.batch.Put(Column::kMeta, kTornLogKey, "");
   (*store)->Start({});
@@ -157,8 +202,11 @@ absl::Status RunSalvage(const std::string& dir) {
   if (!logs.ok()) return logs.status();
   const bool was_interrupted = std::filesystem::exists(UnfinishedMark(dir), error);
   const bool has_gaps = !logs->empty() || was_interrupted;
+  const std::vector<Entry> meta = PeekAtMeta(dir).value_or(std::vector<Entry>());
   const absl::StatusOr<bool> has_changed =
-      has_gaps || HasValueLog(dir) ? OpenOnce(dir, settings, has_gaps) : false;
+      has_gaps || HasValueLog(meta)
+          ? OpenOnce(dir, settings, StoredIdentity(meta).topology, has_gaps)
+          : false;
   if (!has_changed.ok()) return has_changed.status();
   if (!*has_changed) {
     fmt::print("no log in {} is damaged; nothing was changed\n", dir);

@@ -73,9 +73,11 @@ int Tell(const std::string& name, const Report& report) {
   if (report.deep != 0) {
     fmt::print("{} has read all its files and records: {}\n", name,
                report.wrong_digests == 0
-                   ? "no damage"
+                   ? "no damage in them"
                    : Counted(report.wrong_digests, "wrong digest was", "wrong digests were") +
                          " corrected");
+    fmt::print(
+        "whether each collection has all its pages is checked by `kindred backup --verify`\n");
     if (report.nodes + report.nodes_away == 0) return 0;
   }
   if (report.nodes == 0) {

@@ -50,6 +50,7 @@ struct NodeRow : Member {
   std::string peer_tls;                        // as INFO tells it,
   std::string peer_tls_trouble;                // and this
   std::vector<std::string> unsafe_lines;       // of its configuration, as sentences
+  bool is_damaged = false;
   bool is_outdated = false;
   bool is_given_up = false;
   bool keys_have_majority = true;
@@ -201,6 +202,7 @@ void AskNode(const ConnectionOptions& connection, NodeRow* node, ClusterStatus* 
   if (FieldOf(*info, "node_id") != node->id) return;  // another one has its address
   status->awaited.merge(IdsIn(FieldOf(*info, "change_waits_for")));
   node->writes = FieldOf(*info, "aof_last_write_status") != "err";
+  node->is_damaged = NumberOf(*info, "disk_damaged") == 1;
   node->clock = FieldOf(*info, "clock");
   node->is_filling = NumberOf(*info, "filling") == 1;
   node->to_compare = NumberOf(*info, "vnodes_to_compare");
@@ -398,6 +400,23 @@ OutageFacts OutageOf(const ClusterStatus& status) {
   return facts;
 }
 
+void PrintDiskTrouble(const ClusterStatus& status) {
+  const auto only_refuses = [](const NodeRow& node) { return !node.writes && !node.is_damaged; };
+  if (std::ranges::any_of(status.nodes, only_refuses))
+    fmt::print("\nThe disk of a node refuses writes; its log says why.\n");
+  for (const NodeRow& node : status.nodes) {
+    if (!node.is_damaged) continue;
+    fmt::print(
+        "\nData on the disk of node {} is damaged; its log names the file.\n{}\n",
+        node.id.substr(0, 8),
+        status.replicas > 1
+            ? "It refills itself from the other nodes as soon as they can do without it.\n"
+              "Start those that are down."
+            : "No other node has a copy. Stop it and run `kindred salvage DIR`, which drops\n"
+              "damaged large values, or restore a backup.");
+  }
+}
+
 void Print(const ClusterStatus& status) {
   fmt::print("epoch {}, {} nodes, {} vnodes\n\n", status.epoch, status.nodes.size(), status.vnodes);
   constexpr const char* kRow = "{:<10}{:<{}}  {:<9}{:<10}{:>14}{:>10} {:>11}{}\n";
@@ -416,9 +435,7 @@ void Print(const ClusterStatus& status) {
   if (!status.sites.empty()) fmt::print("\n{}", SitesText(status.sites));
   PrintDead(status);
   if (!status.broken_links.empty()) fmt::print("\n{}", BrokenLinksText(status.broken_links));
-  if (std::ranges::any_of(status.nodes, [](const NodeRow& node) { return !node.writes; })) {
-    fmt::print("\nThe disk of a node refuses writes; its log says why.\n");
-  }
+  PrintDiskTrouble(status);
   if (std::ranges::any_of(status.nodes, [](const NodeRow& node) { return node.clock == "off"; })) {
     fmt::print(
         "\nA node is excluded from quorums until its clock is corrected; its log shows the "

@@ -42,6 +42,7 @@ struct ProcessFacts {
   uint64_t bytes_to_migrate = 0;         // From blob files to the value log.
   uint64_t write_limit_bytes_per_s = 0;  // 0: there is none.
   uint64_t write_throttled_ms = 0;
+  bool is_disk_damaged = false;
 
   // The memory for data in use: what it may be, and its parts but for the records at hand.
   uint64_t cache_bytes_max = 0;

@@ -10,6 +10,13 @@
 #include "script/script_trace.h"
 
 namespace kindred {
+namespace {
+
+// A read of damaged data waits for the disk until its deadline.
+constexpr std::string_view kDiskHint =
+    "; this node's disk has failed or its data is damaged, and `kindred status` says what to do";
+
+}  // namespace
 
 Pipeline::Pipeline(Node& node, Owner& owner)
     : node_(node), owner_(owner), scheduler_(node.shared().settings().rules) {}
@@ -260,6 +267,10 @@ void Pipeline::End(uint64_t id, std::string_view reply, const Failure& failure, 
   } else {
     scheduler_.OnEnded(id);
   }
+  std::string explained;
+  if (failure.reason == FailureReason::kReadTimeout && node_.shared().disk().failed() &&
+      reply == FailureReply(failure))
+    reply = explained = ErrorReply(FailureText(failure).append(kDiskHint), 2);
   owner_.OnAnswered(id, reply, failure, after, now_ms);
 }
 

@@ -372,6 +372,7 @@ void KindredSection(const InfoFacts& facts, Lines lines) {
   }
   lines("moving", facts.is_moving ? 1 : 0);
   lines("filling", facts.is_filling ? 1 : 0)("filled_keys", facts.filled_keys);
+  lines("disk_damaged", facts.process.is_disk_damaged ? 1 : 0);
   lines("damaged_stores", facts.identity.damaged_stores);
   lines("compared_keys", facts.compared_keys)("missed_keys", facts.missed_keys);
   lines("remove_dead_after_sec", facts.remove_dead_after_s);

@@ -178,6 +178,7 @@ def test_a_segment_that_is_cut_off_or_missing_is_healed(directory):
         harm(path, at)
         server.start("--scrub-interval", "4")
         wait_healed(cluster, server, "CURRENT")
+        assert "a member of a cluster refills itself" in server.log_text().lower()
 
 
 def test_it_keeps_what_it_has_while_another_node_is_away(directory):
@@ -189,6 +190,8 @@ def test_it_keeps_what_it_has_while_another_node_is_away(directory):
     wait_until(lambda: "another node is down" in server.log_text())
     time.sleep(3)  # longer than it waits otherwise
     assert "data is damaged" not in server.log_text()
+    status = run_binary("status", f"127.0.0.1:{server.port}")[1]
+    assert "is damaged" in status and "refills itself" in status and "salvage" not in status, status
     cluster[2].start()
     wait_healed(cluster, server, path)
 

@@ -15,9 +15,10 @@ import disk_faults
 import small_disk as disks
 from disk_damage_test import refusal
 from kindred import Cluster, ReplyError, Server, free_port, info, run, run_binary, wait_until
+from large_collections import fill, reaped_pages
 from monitoring import Scrape
 from small_jobs import send
-from snapshots import address, succeeds
+from snapshots import address, fails, succeeds
 from value_log import damage_value, figure, places_of, segments, stored_bytes
 
 MIB = 1 << 20
@@ -330,7 +331,8 @@ def check_salvage(server, turns, lost):
     live = sum(turn is not None for turn in turns.values())
     assert send(server, [("dbsize",), ("get", "small")]) == [live + 1, b"value"]
     assert figure(server, "value_log_live_bytes") // VALUE_BYTES == live
-    assert "no damage" in succeeds("repair", address(server), "--deep")
+    said = succeeds("repair", address(server), "--deep")
+    assert "no damage in them" in said and "backup --verify" in said, said
     put(server, lost, 2)
     server.kill()
     assert not wrong_keys(server.start().wait_ready(), {**turns, **dict.fromkeys(lost, 2)})
@@ -349,7 +351,10 @@ def check_that_damage_is_told(server, key):
     assert isinstance(replies[0], ReplyError), str(replies)[:100]
     assert send(server, [("get", "small")]) == [b"value"]
     assert info(server, "persistence")["aof_last_write_status"] == "err"
-    assert ".vlog" in server.log_text()
+    assert ".vlog" in server.log_text() and f"kindred salvage {server.directory}" in server.log_text()
+    assert "its data is damaged" in str(replies[0]), replies
+    status = run_binary("status", address(server))[1]
+    assert "is damaged" in status and "kindred salvage" in status, status
     server.kill()
 
 
@@ -425,6 +430,59 @@ def test_two_salvaged_members_do_not_outvote_the_one_that_has_the_values(directo
     wait_until(lambda: not any(isinstance(reply, ReplyError) for reply in
                                send(cluster[0], [("strlen", key) for key in keys])), 60)
     assert not wrong_keys(cluster[0], dict.fromkeys(keys, 0))
+
+
+def write_collections(server):
+    """Each has a value of its name in a page of its own. They are in database 3, stored as 0."""
+    with server.client() as client:
+        for key in "torn", "whole":
+            fill(client, "list", key, 2000)
+            client("rpush", key, value(key))
+            fill(client, "list", key, 2000)
+        assert client("swapdb", 0, 3) == "OK"
+
+
+def has_collection(server, key):
+    elements = send(server, [("select", 3), ("lrange", key, 0, -1)])[1]
+    return isinstance(elements, list) and len(elements) == 4001 and elements[2000] == value(key)
+
+
+def salvage_torn_collection(server):
+    assert server.stop() == 0
+    damage_value(server, value("torn"))
+    return succeeds("salvage", server.directory)
+
+
+def test_salvage_drops_all_of_a_collection_that_has_no_other_copy(directory):
+    server, backups = node(directory).start().wait_ready(), f"{directory}/backups"
+    write_collections(server)
+    succeeds("backup", address(server), backups)
+    said = salvage_torn_collection(server)
+    assert 'dropped the key "torn" of database 3' in said and "whole" not in said, said
+    server.start().wait_ready()
+    assert send(server, [("select", 3), ("keys", "*"), ("dbsize",)])[1:] == [[b"whole"], 1]
+    succeeds("backup", address(server), backups, "--verify")
+    wait_until(lambda: reaped_pages([server]) > 0, 30, "its other pages are deleted")
+    succeeds("restore", backups, address(server), "--backup", 1, "--match", "torn", "--replace")
+    assert has_collection(server, "torn") and has_collection(server, "whole")
+
+
+def test_a_backup_of_a_collection_that_lacks_a_page_fails_and_removes_nothing(directory):
+    cluster, backups = Cluster(directory, 2, OPTIONS).start(), f"{directory}/backups"
+    write_collections(cluster[0])
+    succeeds("backup", address(cluster[0]), backups)
+    files = sorted(os.listdir(backups))
+    for server in cluster:
+        assert 'dropped a part of the key "torn"' in salvage_torn_collection(server)
+    cluster.restart()
+    wait_until(lambda: all(figure(each, "filling") == 0 for each in cluster), 30)
+    for flags in ("--keep", 1), ():  # a full and an incremental one
+        said = fails('the key "torn" of database 3', "backup", address(cluster[0]), backups, *flags)
+        assert "--match KEY --replace" in said and "whole" not in said, said
+        assert sorted(os.listdir(backups)) == files
+    succeeds("restore", backups, address(cluster[0]), "--match", "torn", "--replace")
+    assert has_collection(cluster[0], "torn")
+    succeeds("backup", address(cluster[0]), backups, "--keep", 1, "--verify")
 
 
 def test_a_synced_body_that_is_damaged_does_not_cut_the_log(directory):
