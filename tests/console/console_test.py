@@ -77,7 +77,7 @@ def test_a_store_that_is_behind_shows_it(directory):
                 break
         client("set", "hot", os.urandom(200_000))
         console.wait_for(STATES, ["Throttled"])
-        for note in (r"\S+ \w+ dead", r"value log: \S+ \w+ live, \S+ \w+ dead, \S+ \w+ overdue",
+        for note in (r"\S+ \w*B dead", r"value log: \S+ \w+ live, \S+ \w+ dead, \S+ \w+ overdue",
                      r"[1-7]% of maxmemory"):
             wait_until(lambda n=note: any(re.fullmatch(n, text) for text in console.texts("#nodes small")),
                        what=note)

@@ -136,13 +136,16 @@ def check_files(directory, features):
     assert b"table:siblings" not in bytes_of("log")
     if "blobs" in features:
         value = strings("table")[b"table:blob"]
-        assert [kind for kind in ("blob", "sst", "log") if value in bytes_of(kind)] == ["blob"]
-    if "headers" in features:
+        kinds = [kind for kind in ("blob", "vlog", "sst", "log") if value in bytes_of(kind)]
+        assert kinds == ["vlog" if "value log" in features else "blob"], kinds
+    if "value log" in features:
+        assert strings("log")[b"log:blob"] in bytes_of("vlog")
+    elif "headers" in features:
         assert any(key.endswith(b"log:blob") for key in logged_entries(directory)["bodies"])
     if "search" in features:
         assert any(b"steam" in key for key in logged_entries(directory)["search"]), "no index is stored"
     # Now and then a change is written whole: run this again.
-    copies = (bytes_of("blob") + bytes_of("log")).count(LARGE[-64:])
+    copies = (bytes_of("blob") + bytes_of("vlog") + bytes_of("log")).count(LARGE[-64:])
     assert "patches" not in features or copies == 1, "the large value was not patched"
     assert "redis8" not in features or bytes_of("log").count(LAST_ROW) == 1, "nor was the document"
 

@@ -93,8 +93,8 @@ def test_a_node_frees_the_vnodes_that_have_moved_away(directory):
     assert set(for_keys(cluster[0], range(KEYS), "get")) == {VALUE}
 
 
-def check_throttling(directory, cache_bytes, fault, files, write):
-    """`write(client, turn)` writes about 250 kB."""
+def check_throttling(directory, cache_bytes, fault, files, value, write):
+    """`write(client, turn)` writes about 250 kB, and gives the key "TURN:0" this `value`."""
     if reason := disk_faults.why_skipped():
         raise SkipTest(reason)
     disk = disk_faults.FaultyDisk(directory)
@@ -109,6 +109,7 @@ def check_throttling(directory, cache_bytes, fault, files, write):
         assert scrape("write_throttled_seconds_total") > 0
         assert scrape("write_limit_bytes_per_second") > 0
         assert scrape("compaction_stalls_writes") == 0
+        assert client("get", "0:0") == value
         assert client("set", "key", "value") == "OK" and client("get", "key") == b"value"
     disk.end()
     wait_until(lambda: figure(server, "write_limit_bytes_per_sec") == 0)
@@ -116,14 +117,17 @@ def check_throttling(directory, cache_bytes, fault, files, write):
 
 
 def test_writers_are_throttled_before_rocksdb_stalls(directory):
-    check_throttling(directory, "128mb", "stall", ".sst", lambda client, turn: client.pipeline(
+    check_throttling(directory, "128mb", "stall", ".sst", VALUE[:900], lambda client, turn: client.pipeline(
         [("set", f"{turn}:{key}", VALUE[:900]) for key in range(250)]))
 
 
 def test_writers_are_throttled_while_reclaiming_falls_behind(directory):
     """The cold keys keep every segment from dying by itself."""
-    scrape = check_throttling(directory, "32mb", "slow", ".vlog", lambda client, turn: client.pipeline(
-        [("set", "hot", os.urandom(200_000)), *(("set", f"{turn}:{key}", VALUE[:5000]) for key in range(5))]))
+    def write(client, turn):
+        return client.pipeline([("set", "hot", os.urandom(200_000)),
+                                *(("set", f"{turn}:{key}", VALUE[:5000]) for key in range(5))])
+
+    scrape = check_throttling(directory, "32mb", "slow", ".vlog", VALUE[:5000], write)
     assert scrape("compaction_debt_bytes") >= scrape("value_log_debt_bytes") > 0
 
 
