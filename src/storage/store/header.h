@@ -1,6 +1,7 @@
-// In format 6, a large record is a *body* in the column `bodies`. Under the same key, `records` has
-// its *header* (replica/record_header.h). A read of `records` returns both, one behind the other,
-// unless it asks for headers only.
+// A large record is a *body*. It is in the value log (vlog/place.h), or in format 6 in the column
+// `bodies`; batches name that column for both. Under the same key, `records` has its *header*
+// (replica/record_header.h). A read of `records` returns both, one behind the other, unless it asks
+// for headers only.
 //
 //   header := 0xfd content:bytes
 //
