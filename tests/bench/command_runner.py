@@ -40,8 +40,9 @@ class CommandTable(dict):
     def __init__(self, client):
         super().__init__()
         for entry in client("COMMAND"):
-            for name, _, flags, *_, key_specs, _ in entry[9] or [entry]:
-                self[name.decode()] = Command(flags, bool(key_specs))
+            for name, _, flags, *_, specs, _ in entry[9] or [entry]:
+                has_keys = any("not_key" not in spec[spec.index(b"flags") + 1] for spec in specs)
+                self[name.decode()] = Command(flags, has_keys)
             if entry[9] and entry[1] == -1:  # it also runs without a subcommand
                 self[entry[0].decode()] = Command(entry[2], False)
 

@@ -31,6 +31,8 @@ COPIES, COLD_COPIES = 16, 128
 RATIO_MAX = 5
 CPU_SECONDS_MIN = 1e-7  # what is left after the idle load can be zero or less
 CACHE_BYTES = 256 << 20
+# Scripts refuse these without the flag "noscript", or undo them when they end.
+PLAIN_ONLY = ("SELECT", "SIBLINGS", "WITH")
 
 # `piped` is the CPU time of a round in a pipeline, or None.
 Figures = collections.namedtuple("Figures", "cpu piped latency")
@@ -93,7 +95,7 @@ def command_table():
 def can_be_sent(row, via, table):
     """What a script may not call, such as MULTI or SUBSCRIBE, has no place in a transaction."""
     return via == "plain" or not row.peer and not any(
-        "noscript" in table.flags_of(words) or words[0] == "SELECT" for words in row.commands)
+        "noscript" in table.flags_of(words) or words[0] in PLAIN_ONLY for words in row.commands)
 
 
 def chosen_rows(options, table):

@@ -34,7 +34,7 @@ STREAMS = Family("stream", [
         XAUTOCLAIM <pending> workers worker2 <day_ms> 0 COUNT 10
         XACK <pending> workers <id> | XCLAIM <pending> workers worker1 0 <id> FORCE JUSTID
         XNACK <pending> workers FAIL IDS 1 <id> | XCLAIM <pending> workers worker1 0 <id> JUSTID
-        XADD <pending> ACKED MAXLEN <n> <fresh_id> event <value> | XDEL <pending> <fresh_id>
+        XADD <pending> ACKED MAXLEN 10 <fresh_id> event <value> | XDEL <pending> <fresh_id>
         XRANGE <stream> - +"""),
     Row("XPENDING <pending> workers IDLE <day_ms> - + 10", misses=True),
     Row(f"{ADD} | {READ} | XACK <log> workers <fresh_id>", "XADD log MAXLEN n | XREADGROUP | XACK",
