@@ -5,6 +5,7 @@ import contextlib
 import dataclasses
 import hashlib
 import itertools
+import math
 import random
 import re
 import statistics
@@ -20,6 +21,7 @@ FILL_COMMANDS = 200  # in one pipeline
 REST_SHARE = 0.1
 REST_SECONDS_MIN, REST_SECONDS_MAX = 0.001, 0.05
 BUSY_SECONDS_MAX = 5.0
+NEW_CLUSTER_SECONDS = 2.0  # for so long its load is several times the idle load
 LONG_ARRAY = re.compile(rb"(\*1\r\n)?\*\d{5}")
 END = b"the end of all replies"
 CALL = "return redis.call(unpack(ARGV))"
@@ -130,16 +132,19 @@ class Side:
     def load(self, fixtures):
         with Connection(self.ports[0]) as connection:
             for name in fixtures:
-                if name not in self.loaded:
-                    commands = (command for prefix in self.prefixes
-                                for command in FIXTURES[name].fill(prefix + name, self.n))
-                    while batch := list(itertools.islice(commands, FILL_COMMANDS)):
-                        connection.exchange(batch)
-                    self.loaded.add(name)
+                if name in self.loaded:
+                    continue
+                commands = (command for prefix in self.prefixes
+                            for command in FIXTURES[name].fill(prefix + name, self.n))
+                while batch := list(itertools.islice(commands, FILL_COMMANDS)):
+                    connection.exchange(batch)
+                self.loaded.add(name)
+                self.rest()
 
     def measure_idle_load(self):
-        self.rest(REST_SECONDS_MAX)
-        self.idle_share = 0.0
+        if self.is_kindred and len(self.group.servers) > 1:
+            time.sleep(NEW_CLUSTER_SECONDS)
+        self.rest()
         self.idle_share = statistics.median(self._share_during(REST_SECONDS_MAX) for _ in range(3))
 
     def _share_during(self, seconds):
@@ -151,7 +156,7 @@ class Side:
         """Without the idle load. Only differences have a meaning."""
         return self.group.exact_cpu_seconds() - self.idle_share * time.perf_counter()
 
-    def rest(self, worked_seconds):
+    def rest(self, worked_seconds=math.inf):
         """Waits for the work that commands have left behind: the more they did, the longer."""
         window = min(max(worked_seconds / 8, REST_SECONDS_MIN), REST_SECONDS_MAX)
         deadline = time.perf_counter() + BUSY_SECONDS_MAX
@@ -205,7 +210,7 @@ class Run(contextlib.ExitStack):
             listener = self.enter_context(Connection(side.ports[-1]))
             for prefix in side.prefixes:
                 listener.exchange([fill_in(parse(row.listener)[0][0], self._round(prefix))])
-        side.rest(1.0 if cold else 0.0)
+        side.rest(math.inf if cold else 0)
 
     def finish(self):
         """Checks that the rounds have left the keys as they were."""
