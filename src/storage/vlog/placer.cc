@@ -49,6 +49,14 @@ absl::Status Placer::LookUp(BodyIndex& index, std::span<const Batch::Change> cha
     if (!HasHeader(each.header)) each.header.clear();
     each.has_old_body = !each.header.empty() && !each.locator.has_value();
   }
+  // Salvage deletes bodies that have lost their headers. Mostly it is one that never got here, and
+  // a tombstone in the old column would look like something to migrate.
+  for (const Batch::Change& change : changes) {
+    if (change.column != Column::kBodies || change.what != Batch::What::kDelete) continue;
+    Touched& each = *Find(change.key);
+    if (std::string body; each.header.empty())
+      each.has_old_body = !index.Get(Column::kBodies, each.key, &body).ok() || !body.empty();
+  }
   return {};
 }
 
@@ -129,9 +137,6 @@ bool Placer::ChangeBody(const Batch::Change& change, Placed* placed) {
     placed->entries.Patch(locator.PatchesKey(), std::move(entry), kLogColumn);
     return touched.is_changed = true;
   }
-  // Only salvage deletes a body that has lost its header.
-  if (change.what == Batch::What::kDelete && !touched.locator.has_value())
-    touched.has_old_body = true;
   Release(touched, placed);
   if (change.what == Batch::What::kPut && !touched.header.empty()) {
     touched.locator = {Append(change.key, change.value), change.value.size()};

@@ -151,6 +151,20 @@ TEST_F(RealValueLog, KeepsFewOfItsFilesOpen) {
   EXPECT_EQ(open, 10);
 }
 
+TEST_F(RealValueLog, ABodyThatOneCommitPutsAndDeletesLeavesNothingToMigrate) {
+  Open();
+  Put("other", NoisyBody(1));
+  const auto deletions = [this] {
+    return store_->Property("rocksdb.num-deletes-active-mem-table");
+  };
+  const uint64_t before = std::stoull(deletions());
+  Batch batch = BodyBatch("k", NoisyBody(2));
+  batch.Delete(Column::kRecords, "k");
+  batch.Delete(Column::kBodies, "k");
+  CommitNow(*store_, std::move(batch));
+  EXPECT_EQ(std::stoull(deletions()), before + 1) << "only that of the record";
+}
+
 TEST_F(RealValueLog, ScrubbingFindsDamageOnlyInLiveBodies) {
   Open();
   Put("k", NoisyBody(1));
