@@ -22,7 +22,11 @@ namespace {
 
 // Without a sync, the kernel is told to write each such piece, or the next sync would take long.
 constexpr uint64_t kWrittenBackBytes = 1u << 20;
-constexpr size_t kDirectWriteBytesMin = 64u << 10;
+
+size_t DirectWriteBytesMin(Bypass bypass) {
+  if (bypass == Bypass::kAll) return 0;
+  return bypass == Bypass::kLargeWrites ? 64u << 10 : 1u << 20;
+}
 
 struct alignas(kFilePageBytes) AlignedBytes {
   std::array<char, size_t{2} << 20> bytes;
@@ -154,7 +158,7 @@ absl::Status SegmentFolder::Write(uint64_t segment, uint64_t offset, std::string
 absl::Status SegmentFolder::WriteToSync(uint64_t segment, uint64_t offset, std::string_view bytes) {
   const std::shared_ptr<File> file = Open(segment, O_CREAT);
   const bool is_direct = file != nullptr && file->direct >= 0 &&
-                         (bytes.size() >= kDirectWriteBytesMin || bypasses_cache()) &&
+                         bytes.size() >= DirectWriteBytesMin(bypass_) &&
                          (offset + bytes.size()) % kFilePageBytes == 0;
   const size_t written = is_direct ? WriteDirectly(*file, offset, bytes) : 0;
   return Write(segment, offset + written, bytes.substr(written));

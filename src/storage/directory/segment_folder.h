@@ -1,9 +1,7 @@
 // The segments of the value log, as files `NNNNNN.vlog` in the data directory. Read goes through
 // the page cache. Within a PageCacheOnly scope (rocks/page_cache_reads.h), one that would wait is
-// refused. A large write that is synced at once uses direct I/O, where the file system has it.
-//
-// A log that is far larger than memory *bypasses* the page cache, which would cost more than it
-// saves: small writes are direct too, and so are the reads of disk/direct_loads.h.
+// refused. The larger the log is beside memory, the more it uses direct I/O, where the file system
+// has that.
 //
 // Threads: any, but one writer for a segment.
 #ifndef KINDRED_DIRECTORY_SEGMENT_FOLDER_H_
@@ -25,6 +23,13 @@
 
 namespace kindred {
 
+// What goes past the page cache. Writes do so only if they are synced at once.
+enum class Bypass {
+  kHugeWrites,   // it can hold the whole log
+  kLargeWrites,  // they would push out what is read
+  kAll,          // it would cost more than it saves; the reads are those of disk/direct_loads.h
+};
+
 class SegmentFolder final : public SegmentFiles {
  public:
   // Beyond `open_max` it closes files again, but none that is to be synced. Each has two
@@ -34,8 +39,8 @@ class SegmentFolder final : public SegmentFiles {
   absl::StatusOr<SegmentFileSizes> List() const;
   std::string PathOf(uint64_t segment) const;
 
-  bool bypasses_cache() const { return bypasses_cache_.load(std::memory_order_relaxed); }
-  void set_bypasses_cache(bool bypasses) { bypasses_cache_ = bypasses; }
+  bool bypasses_cache() const { return bypass_ == Bypass::kAll; }
+  void set_bypass(Bypass bypass) { bypass_ = bypass; }
   // It stays open while it is held. Null: the segment is not open, or has no direct I/O.
   std::shared_ptr<const int> DirectDescriptor(uint64_t segment) const;
 
@@ -60,7 +65,7 @@ class SegmentFolder final : public SegmentFiles {
 
   const std::string dir_;
   const size_t open_max_;
-  std::atomic<bool> bypasses_cache_{false};
+  std::atomic<Bypass> bypass_{Bypass::kHugeWrites};
   mutable SharedMutex mutex_;
   absl::flat_hash_map<uint64_t, std::shared_ptr<File>> open_ GUARDED_BY(mutex_);
 };

@@ -672,7 +672,9 @@ void RocksStore::SetBlockCacheBytes(uint64_t bytes) {
 
 void RocksStore::SetPageCacheBytes(uint64_t bytes) {
   constexpr uint64_t kFarLarger = 4;
-  segments_.set_bypasses_cache(value_log_figures().live_bytes / kFarLarger > bytes);
+  const uint64_t live_bytes = value_log_figures().live_bytes;
+  const Bypass if_larger = live_bytes / kFarLarger > bytes ? Bypass::kAll : Bypass::kLargeWrites;
+  segments_.set_bypass(live_bytes > bytes ? if_larger : Bypass::kHugeWrites);
 }
 
 std::string RocksStore::Property(const std::string& name) const {

@@ -129,7 +129,7 @@ class RocksStore : public Store {
   };
   MemoryFigures memory() const;
   void SetBlockCacheBytes(uint64_t bytes);
-  // So much could the kernel cache. A value log that is far larger bypasses that cache.
+  // So much could the kernel cache. A value log that is larger bypasses that cache.
   void SetPageCacheBytes(uint64_t bytes);
 
   // One of RocksDB's properties, such as "rocksdb.total-sst-files-size", for all columns together

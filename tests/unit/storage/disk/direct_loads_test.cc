@@ -119,7 +119,7 @@ TEST_F(DirectIo, WritesOfBothKindsKeepWhatTheirFirstPageHad) {
     const std::string piece = NoisyBody(i, bytes).substr(0, bytes);
     std::string padded = piece;
     padded.resize(UpToPage(all.size() + bytes) - all.size());
-    folder.set_bypasses_cache(random.Below(4) != 0);
+    folder.set_bypass(random.Below(4) != 0 ? Bypass::kAll : Bypass::kLargeWrites);
     ASSERT_TRUE((random.Below(4) == 0 ? folder.Write(1, all.size(), padded)
                                       : folder.WriteToSync(1, all.size(), padded))
                     .ok());
