@@ -257,7 +257,7 @@ constexpr std::array kRows = {
             "Seconds after which a hint is dropped if a replica also has the write; repair then copies it from there."),
     Bytes("hint-rate-bytes", "", "10mb", {1024, kNoMax}, kCluster, kAtStart,
           "Bytes of hints that this node delivers per second, once the replicas are back."),
-    Bytes("move-rate-bytes", "", "50mb", {1024, kNoMax}, kCluster, kRunTime,
+    Bytes("move-rate-bytes", "", "1gb", {1024, kNoMax}, kCluster, kRunTime,
           "Bytes per second that a node receives during rebalancing, after losing its disk, or when it streams a range that it has missed."),
     Integer("max-clock-drift-ms", "60000", {100, 3600000}, kCluster, kAtStart,
             "A node whose clock differs from the others' by more than this is excluded from quorums."),
