@@ -2,7 +2,8 @@
 """What large values cost, in one row: `tests/bench/large_values.py --gigabytes 20`.
 
 It loads the values, sends four GETs to a SET at a fixed rate, overwrites random keys as fast as it
-can, sends that mix again, and then the mix as fast as it can.
+can, sends that mix again, and then the mix as fast as it can. Other servers run beside Kindred,
+and take turns with it at each step, as the speed of a machine varies.
 
 Bytes written are those of the whole device, so nothing else should write to it.
 All is on the loopback address, and is gone when the script ends.
@@ -63,21 +64,23 @@ def listens(port: int) -> bool:
 
 
 @contextlib.contextmanager
-def started(folder: str, options: argparse.Namespace) -> Iterator[tuple[list[str], list[int]]]:
+def started(name: str, folder: str,
+            options: argparse.Namespace) -> Iterator[tuple[list[str], list[int]]]:
     """The targets of kindred_load, and the process ids."""
     port = kindred.free_port()
-    if options.program:
+    os.mkdir(folder)
+    if name == "program":
         with subprocess.Popen([options.program, str(port), folder]) as process:
             try:
                 kindred.wait_until(lambda: listens(port))
                 yield [str(port)], [process.pid]
             finally:
                 process.kill()
-    elif options.kvrocks:
+    elif name == "kvrocks":
         server = Kvrocks(f"{folder}/kvrocks", port, "--rocksdb.enable_blob_files", "yes",
                          "--rocksdb.write_options.sync", "yes").start().wait_ready()
         yield [str(server.port)], [server.pid]
-    elif options.peer:
+    elif name == "peer":
         group = redis_cluster(folder, 0)
         yield ([f"{port}={prefix}" for port, prefix in group.endpoints],
                [each.pid for each in group.servers])
@@ -87,11 +90,13 @@ def started(folder: str, options: argparse.Namespace) -> Iterator[tuple[list[str
         yield [str(each.port) for each in cluster], [each.pid for each in cluster]
 
 
-def measure(folder: str, ports: list[str], pids: list[int], options: argparse.Namespace) -> None:
-    prefixes = ports if options.peer else ports[:1]
+def measure(server: str, folder: str, ports: list[str], pids: list[int],
+            options: argparse.Namespace) -> Iterator[None]:
+    """Yields after each step."""
+    prefixes = ports if server == "peer" else ports[:1]
     keys = int(options.gigabytes * 1e9 / options.value_bytes / len(prefixes))
     flags = [*(() if options.compressible else ("--random-values",)),
-             *(("--wait", "waitaof") if options.peer else ())]
+             *(("--wait", "waitaof") if server == "peer" else ())]
 
     def step(name: str, *words: object, targets: list[str] = ports) -> None:
         written, cpu = device_bytes(folder), cpu_seconds(pids)
@@ -102,21 +107,34 @@ def measure(folder: str, ports: list[str], pids: list[int], options: argparse.Na
         is_mix = "write_p99_ms" in result
         stored = result["operations"] * options.value_bytes / (5 if is_mix else 1)
         space = space_bytes(folder)
-        row(name, f"{result['rate']:,.0f}", f"{stored / result['seconds'] / 1e6:.0f}",
+        row(name, server, f"{result['rate']:,.0f}", f"{stored / result['seconds'] / 1e6:.0f}",
             f"{result.get('write_p99_ms', result['p99_ms']):.1f}",
             f"{(cpu_seconds(pids) - cpu) / result['operations'] * 1e6:.0f}",
             f"{(device_bytes(folder) - written) / stored:.2f}",
             f"{space / options.gigabytes / 1e9:.2f}")
 
     seconds = ("--seconds", options.seconds, *(("--zipf",) if options.zipf else ()))
-    head("", "op/s", "MB/s of SETs", "p99 of SET, ms", "CPU, µs an op", "written per byte",
-         "space per byte")
-    step("loading", "--command", "set", "--fill", targets=prefixes)
-    step("mix", *MIX, "--rate", options.rate, *seconds)
+    yield step("loading", "--command", "set", "--fill", targets=prefixes)
+    for _ in range(options.mixes):
+        yield step("mix", *MIX, "--rate", options.rate, *seconds)
     for _ in range(options.rounds):
-        step("overwriting", "--command", "set", *seconds)
-    step("mix", *MIX, "--rate", options.rate, *seconds)
-    step("mix at full speed", *MIX, *seconds)
+        yield step("overwriting", "--command", "set", *seconds)
+    for _ in range(options.mixes):
+        yield step("mix", *MIX, "--rate", options.rate, *seconds)
+    for _ in range(options.mixes):
+        yield step("mix at full speed", *MIX, *seconds)
+
+
+def measure_in_turns(folder: str, options: argparse.Namespace) -> None:
+    names = ["kindred", *(name for name in ("program", "kvrocks", "peer") if vars(options)[name])]
+    with contextlib.ExitStack() as stack:
+        runs = [measure(name, f"{folder}/{name}",
+                        *stack.enter_context(started(name, f"{folder}/{name}", options)), options)
+                for name in names]
+        head("", "", "op/s", "MB/s of SETs", "p99 of SET, ms", "CPU, µs an op", "written per byte",
+             "space per byte")
+        for _ in zip(*runs):
+            pass
 
 
 def main() -> None:
@@ -127,6 +145,7 @@ def main() -> None:
     parser.add_argument("--value-bytes", type=int, default=10_000)
     parser.add_argument("--seconds", type=int, default=30, help="of each step after loading")
     parser.add_argument("--rounds", type=int, default=4, help="of overwriting")
+    parser.add_argument("--mixes", type=int, default=1, help="rounds of each mix")
     parser.add_argument("--rate", type=int, default=10_000, help="of the mix, a second")
     parser.add_argument("--zipf", action="store_true", help="some keys are far more popular")
     parser.add_argument("--compressible", action="store_true", help="values; else they are random")
@@ -141,8 +160,7 @@ def main() -> None:
     with kindred.temporary_directory() as folder, contextlib.suppress(KeyboardInterrupt), (
             taken_memory(options.memory) if options.memory else contextlib.nullcontext()):
         try:
-            with started(folder, options) as (ports, pids):
-                measure(folder, ports, pids, options)
+            measure_in_turns(folder, options)
         except (AssertionError, OSError, subprocess.SubprocessError) as error:
             sys.exit(f"error: {error}")
 

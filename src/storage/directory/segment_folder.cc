@@ -28,9 +28,15 @@ size_t DirectWriteBytesMin(Bypass bypass) {
   return bypass == Bypass::kLargeWrites ? 64u << 10 : 1u << 20;
 }
 
-struct alignas(kFilePageBytes) AlignedBytes {
-  std::array<char, size_t{2} << 20> bytes;
-};
+constexpr size_t kDirectBytesMax = 2u << 20;
+
+char* PagesOfThread() {
+  struct alignas(kFilePageBytes) Pages {
+    std::array<char, kDirectBytesMax> bytes;
+  };
+  thread_local const auto pages = std::make_unique<Pages>();
+  return pages->bytes.data();
+}
 
 }  // namespace
 
@@ -167,8 +173,7 @@ absl::Status SegmentFolder::WriteToSync(uint64_t segment, uint64_t offset, std::
 // Returns how many it has written. What its first page had before `offset` is written once more, as
 // the kernel would do. REQUIRES: the bytes end with a page
 size_t SegmentFolder::WriteDirectly(File& file, uint64_t offset, std::string_view bytes) {
-  thread_local const auto aligned = std::make_unique<AlignedBytes>();
-  char* const pages = aligned->bytes.data();
+  char* const pages = PagesOfThread();
   size_t kept = offset % kFilePageBytes, written = 0;
   if (kept != 0 && !file.last_page.empty() && file.end == UpToPage(offset)) {
     file.last_page.copy(pages, kept);
@@ -178,7 +183,7 @@ size_t SegmentFolder::WriteDirectly(File& file, uint64_t offset, std::string_vie
   }
   file.last_page.clear();
   for (; written < bytes.size(); kept = 0) {
-    const size_t piece = bytes.copy(pages + kept, aligned->bytes.size() - kept, written);
+    const size_t piece = bytes.copy(pages + kept, kDirectBytesMax - kept, written);
     if (pwrite(file.direct, pages, kept + piece, static_cast<off_t>(offset + written - kept)) !=
         static_cast<ssize_t>(kept + piece))
       break;
@@ -220,6 +225,16 @@ void SegmentFolder::Prefetch(const BodyPlace& place) {
     posix_fadvise(file->descriptor, static_cast<off_t>(place.offset),
                   static_cast<off_t>(place.bytes), POSIX_FADV_WILLNEED);
   }
+}
+
+std::string_view SegmentFolder::ReadDirectly(const BodyPlace& span) {
+  const std::shared_ptr<File> file = Open(span.segment);
+  if (file == nullptr || file->direct < 0) return {};
+  const uint64_t from = DownToPage(span.offset);
+  const size_t bytes = std::min<uint64_t>(UpToPage(span.end()) - from, kDirectBytesMax);
+  const ssize_t got = pread(file->direct, PagesOfThread(), bytes, static_cast<off_t>(from));
+  const std::string_view pages(PagesOfThread(), std::max<ssize_t>(got, 0));
+  return pages.substr(std::min(span.offset - from, pages.size()), span.bytes);
 }
 
 void SegmentFolder::Uncache(uint64_t segment) {

@@ -39,7 +39,7 @@ class SegmentFolder final : public SegmentFiles {
   absl::StatusOr<SegmentFileSizes> List() const;
   std::string PathOf(uint64_t segment) const;
 
-  bool bypasses_cache() const { return bypass_ == Bypass::kAll; }
+  bool bypasses_cache() const override { return bypass_ == Bypass::kAll; }
   void set_bypass(Bypass bypass) { bypass_ = bypass; }
   // It stays open while it is held. Null: the segment is not open, or has no direct I/O.
   std::shared_ptr<const int> DirectDescriptor(uint64_t segment) const;
@@ -50,6 +50,7 @@ class SegmentFolder final : public SegmentFiles {
   absl::Status Sync(uint64_t segment) override;
   absl::Status Read(const BodyPlace& place, char* into) override;
   void Prefetch(const BodyPlace& place) override;
+  std::string_view ReadDirectly(const BodyPlace& span) override;
   void Uncache(uint64_t segment) override;
   void Truncate(uint64_t segment, uint64_t bytes) override;
 

@@ -18,6 +18,7 @@
 #include "store/header.h"
 #include "system/log.h"
 #include "vlog/body_format.h"
+#include "vlog/body_reader.h"
 
 namespace kindred {
 namespace {
@@ -101,8 +102,7 @@ bool DirectLoads::AppendBody(Load& load, int64_t read_bytes) const {
   const size_t skipped = place.offset % kFilePageBytes, from = load.value.size();
   if (std::cmp_less(read_bytes, skipped + place.bytes)) return false;
   const std::span stored(load.pages.get() + skipped, place.bytes);
-  TogglePlace(place, {}, stored);
-  if (!IsWholeBody(load.key, {stored.data(), stored.size()})) return false;
+  if (!CheckStored({}, load.key, place, stored)) return false;
   load.value.append(stored.data(), stored.size());
   return DecodeBody(load.key, load.locator.value_bytes, from, &load.value) &&
          is_valid_(Column::kRecords, load.key, load.value);

@@ -40,13 +40,18 @@ uint64_t ApplyList(std::string_view list, uint64_t patches, PatchedValue* value)
 
 }  // namespace
 
+bool CheckStored(const LogRules& rules, std::string_view key, const BodyPlace& place,
+                 std::span<char> stored) {
+  TogglePlace(place, rules, stored);
+  return IsWholeBody(key, {stored.data(), stored.size()});
+}
+
 absl::Status ReadStored(SegmentFiles& files, const LogRules& rules, std::string_view key,
                         const BodyPlace& place, std::string* out) {
   const size_t from = out->size();
   out->resize(from + place.bytes);
   if (absl::Status status = files.Read(place, out->data() + from); !status.ok()) return status;
-  TogglePlace(place, rules, std::span(*out).subspan(from));
-  if (IsWholeBody(key, std::string_view(*out).substr(from))) return {};
+  if (CheckStored(rules, key, place, std::span(*out).subspan(from))) return {};
   return DamagedBody(place, "has a wrong checksum");
 }
 

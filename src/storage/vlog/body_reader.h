@@ -7,6 +7,7 @@
 #ifndef KINDRED_VLOG_BODY_READER_H_
 #define KINDRED_VLOG_BODY_READER_H_
 
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -40,6 +41,9 @@ class BodyReader {
   const LogRules rules_;
 };
 
+// Takes the place out of the checksum of a stored body, and checks it.
+bool CheckStored(const LogRules& rules, std::string_view key, const BodyPlace& place,
+                 std::span<char> stored);
 // Appends it as it is stored, checked, and with the place taken out of its checksum.
 absl::Status ReadStored(SegmentFiles& files, const LogRules& rules, std::string_view key,
                         const BodyPlace& place, std::string* out);

@@ -39,6 +39,10 @@ class SegmentFiles {
   virtual absl::Status Read(const BodyPlace& place, char* into) = 0;
   // A hint that Read follows.
   virtual void Prefetch(const BodyPlace& /*place*/) {}
+  // Then ReadDirectly is cheaper than Read.
+  virtual bool bypasses_cache() const { return false; }
+  // As much of it as can be had at once, which may be nothing. Valid until the thread's next write.
+  virtual std::string_view ReadDirectly(const BodyPlace& /*span*/) { return {}; }
   // The next reads of what is not waiting for a sync come from the device.
   virtual void Uncache(uint64_t segment) = 0;
   // With 0 bytes the file is deleted.

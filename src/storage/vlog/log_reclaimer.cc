@@ -9,6 +9,8 @@ namespace {
 
 // A step ends after so many pages of listings, however little of them is live.
 constexpr int kListingPagesMax = 8;
+// A larger read would hold up those of clients, and a larger gap costs more than another read.
+constexpr uint64_t kWindowBytesMax = 512u << 10, kWindowGapMax = 64u << 10;
 
 }  // namespace
 
@@ -61,18 +63,46 @@ absl::Status LogReclaimer::ListAhead(BodyReader& reader, uint64_t bytes) {
     std::ranges::move(more, std::back_inserter(live_));
   }
   fetched_ += places.size();
-  reader.Prefetch(std::move(places));
+  if (!log_.files().bypasses_cache()) reader.Prefetch(std::move(places));
   return {};
+}
+
+// One read for the next bodies, of about `live_bytes`, with the dead ones between them.
+LogReclaimer::Window LogReclaimer::ReadWindow(uint64_t live_bytes) {
+  BodyPlace span = live_.front().place;
+  uint64_t taken = span.bytes;
+  for (size_t i = 1; i < fetched_ && taken < live_bytes; taken += live_[i++].place.bytes) {
+    const BodyPlace& next = live_[i].place;
+    if (next.offset > span.end() + kWindowGapMax || next.end() > span.offset + kWindowBytesMax)
+      break;
+    span.bytes = next.end() - span.offset;
+  }
+  return {span.offset, log_.files().ReadDirectly(span)};
+}
+
+// Only a read of the body alone says that it is damaged.
+absl::Status LogReclaimer::ReadNext(uint64_t live_bytes, Window* window, std::string* stored) {
+  const auto& [key, place] = live_.front();
+  const auto is_in_window = [&, end = place.end()] {
+    return end <= window->offset + window->bytes.size();
+  };
+  if (log_.files().bypasses_cache() && !is_in_window()) *window = ReadWindow(live_bytes);
+  if (is_in_window()) {
+    stored->assign(window->bytes.substr(place.offset - window->offset, place.bytes));
+    if (CheckStored(log_.rules(), key, place, *stored)) return {};
+  }
+  stored->clear();
+  return ReadStored(log_.files(), log_.rules(), key, place, stored);
 }
 
 absl::Status LogReclaimer::MoveSome(BodyReader& reader, uint64_t bytes, LogWork* work) {
   appender_.Expect(bytes + bytes / 8);
   std::string stored;
+  Window window;
   for (uint64_t moved = 0; moved < bytes && fetched_ > 0; --fetched_, live_.pop_front()) {
     ListedBody& body = live_.front();
+    absl::Status status = ReadNext(bytes - moved, &window, &stored);
     moved += body.place.bytes;
-    stored.clear();
-    absl::Status status = ReadStored(log_.files(), log_.rules(), body.key, body.place, &stored);
     if (absl::IsDataLoss(status)) {
       bool is_live = true;
       if (!reader.IsLive(body, &is_live).ok() || is_live) damage_ = status;

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <deque>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -36,6 +37,13 @@ class LogReclaimer {
 
  private:
   absl::Status ListAhead(BodyReader& reader, uint64_t bytes);
+  struct Window {  // bytes of the victim
+    uint64_t offset = 0;
+    std::string_view bytes;
+  };
+
+  Window ReadWindow(uint64_t live_bytes);
+  absl::Status ReadNext(uint64_t live_bytes, Window* window, std::string* stored);
   absl::Status MoveSome(BodyReader& reader, uint64_t bytes, LogWork* work);
 
   ValueLog& log_;

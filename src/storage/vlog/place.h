@@ -9,7 +9,7 @@
 //
 // "p" is the list of a body's patches. It is named after the place that the body had at its first
 // patch. "s" is a *listing*: the bodies that one commit has appended from that offset on. So the
-// reclaimer reads no dead bytes, and damage to them is harmless.
+// reclaimer needs no dead bytes, and damage to them is harmless.
 //
 // Plain values and pure functions.
 #ifndef KINDRED_VLOG_PLACE_H_

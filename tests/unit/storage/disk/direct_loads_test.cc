@@ -108,6 +108,25 @@ TEST_F(DirectIo, ABodyThatIsDamagedOrCutOffIsNotHandedOut) {
             (Loaded{{"first", {Found::kNotInMemory, ""}}, {"second", {Found::kNotInMemory, ""}}}));
 }
 
+TEST_F(DirectIo, TheReclaimerMovesLiveBodiesPastDamagedDeadOnes) {
+  Open();
+  constexpr uint64_t kLive = 200;
+  for (uint64_t i = 1; i <= kLive; ++i) {
+    Batch batch = BodyBatch(std::to_string(i), NoisyBody(i, 1000 + i * 50));
+    batch.Put(Column::kRecords, "dead" + std::to_string(i), MakeHeader("header"));
+    batch.Put(Column::kBodies, "dead" + std::to_string(i), NoisyBody(0, 30'000));
+    CommitNow(*store_, std::move(batch));
+  }
+  const std::string path = directory_ / "000001.vlog";
+  std::fstream(path, std::ios::in | std::ios::out | std::ios::binary).seekp(20'000) << "damage";
+  for (uint64_t i = 1; i <= kLive; ++i)
+    CommitNow(*store_, DeleteBodyBatch("dead" + std::to_string(i)));
+  ASSERT_TRUE(SoonHolds([&] { return store_->value_log_figures().moved_bytes > 500'000; }));
+  EXPECT_TRUE(store_->healthy());
+  for (uint64_t i = 1; i <= kLive; ++i)
+    EXPECT_TRUE(BodyOf(*store_, std::to_string(i)) == NoisyBody(i, 1000 + i * 50)) << i;
+}
+
 // As the appender writes: each piece is padded to a page, and the next begins within the padding.
 TEST_F(DirectIo, WritesOfBothKindsKeepWhatTheirFirstPageHad) {
   SegmentFolder folder(directory_.path(), 10);
