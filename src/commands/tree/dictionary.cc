@@ -70,8 +70,8 @@ Dictionary::Place Dictionary::Find(std::string_view name) {
 
 Dictionary::Item Dictionary::At(uint64_t rank) { return ItemOf(tree_.At(rank)); }
 
-void Dictionary::ForEach(absl::FunctionRef<void(const Item&)> visit) {
-  tree_.Scan(0, tree_.size(), Tree::Order::kAscending,
+void Dictionary::ForRanks(uint64_t from, uint64_t to, absl::FunctionRef<void(const Item&)> visit) {
+  tree_.Scan(from, to, Tree::Order::kAscending,
              [&](const Tree::Entry& entry) { visit(ItemOf(entry)); });
 }
 
@@ -86,8 +86,7 @@ uint64_t Dictionary::Scan(uint64_t cursor, uint64_t count,
   const uint64_t next_prefix = (HashOfKey(tree_.KeyAt(last)) >> kBitsBehindPrefix) + 1;
   const uint64_t next_hash = next_prefix << kBitsBehindPrefix;
   const uint64_t to = tree_.UpperBound(KeyOfHash(next_hash - 1));
-  tree_.Scan(from, to, Tree::Order::kAscending,
-             [&](const Tree::Entry& entry) { visit(ItemOf(entry)); });
+  ForRanks(from, to, visit);
   if (to == tree_.size()) return 0;
   return next_prefix << kCursorTagBits | kCursorTag;
 }

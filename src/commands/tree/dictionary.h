@@ -42,8 +42,9 @@ class Dictionary {
 
   Place Find(std::string_view name);
   Item At(uint64_t rank);
-  // All of them, in the order of their hashes.
-  void ForEach(absl::FunctionRef<void(const Item&)> visit);
+  // All of them, in the order of their hashes. Another dictionary finds them fastest in that order.
+  void ForEach(absl::FunctionRef<void(const Item&)> visit) { ForRanks(0, size(), visit); }
+  void ForRanks(uint64_t from, uint64_t to, absl::FunctionRef<void(const Item&)> visit);
   // About `count` of them from `cursor` on. Returns the next cursor; both are 0 at the end.
   uint64_t Scan(uint64_t cursor, uint64_t count, absl::FunctionRef<void(const Item&)> visit);
 

@@ -24,7 +24,12 @@ namespace kindred {
 [[noreturn]] void FailAsDamaged();
 
 // Most of the time of a command on a large collection goes into reading entries, so that is inline.
-inline uint64_t TakeVarint(std::string_view* bytes) {
+[[gnu::always_inline]] inline uint64_t TakeVarint(std::string_view* bytes) {
+  if (!bytes->empty() && static_cast<uint8_t>(bytes->front()) < 0x80) [[likely]] {
+    const auto byte = static_cast<uint8_t>(bytes->front());
+    bytes->remove_prefix(1);
+    return byte;
+  }
   uint64_t number = 0;
   for (unsigned shift = 0; shift < 64 && !bytes->empty(); shift += 7) {
     const auto byte = static_cast<uint8_t>(bytes->front());
@@ -35,7 +40,7 @@ inline uint64_t TakeVarint(std::string_view* bytes) {
   FailAsDamaged();
 }
 
-inline std::string_view TakeBytes(uint64_t count, std::string_view* bytes) {
+[[gnu::always_inline]] inline std::string_view TakeBytes(uint64_t count, std::string_view* bytes) {
   if (count > bytes->size()) FailAsDamaged();
   const std::string_view taken(bytes->data(), count);
   bytes->remove_prefix(count);
@@ -55,7 +60,7 @@ struct NodeEntry {
   std::string_view bytes;  // all of it
   bool is_link = false;
 
-  PageLink link() const {
+  [[gnu::always_inline]] PageLink link() const {
     std::string_view rest = value;
     const uint64_t number = TakeVarint(&rest), size = TakeVarint(&rest);
     if (!is_link || rest.size() != sizeof(uint64_t)) FailAsDamaged();
@@ -68,7 +73,7 @@ class EntryReader {
  public:
   explicit EntryReader(std::string_view entries) : rest_(entries) {}
   bool AtEnd() const { return rest_.empty(); }
-  NodeEntry Next() {
+  [[gnu::always_inline]] NodeEntry Next() {
     const char* const begin = rest_.data();
     const std::string_view key = TakeBytes(TakeVarint(&rest_), &rest_);
     const uint64_t tag = TakeVarint(&rest_);

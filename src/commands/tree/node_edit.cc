@@ -66,12 +66,12 @@ struct FirstChild {
 
 FirstChild FirstChildOf(std::string_view node, const NodeEdit& edit) {
   EntryReader in(EntriesOf(node));
-  FirstChild child{in.Next()};
-  for (; !in.AtEnd() && child.begin + child.link.link().size <= edit.from; ++child.index) {
-    child.begin += child.link.link().size;
-    child.link = in.Next();
+  for (uint64_t index = 0, begin = 0;; ++index) {
+    const NodeEntry link = in.Next();
+    const uint64_t end = begin + link.link().size;
+    if (in.AtEnd() || end > edit.from) return {link, index, begin};
+    begin = end;
   }
-  return child;
 }
 
 // The usual edit leaves one child in one page, with its last key. So neither its entries nor the
@@ -195,6 +195,7 @@ std::string EraseInnerEntries(PageSet& pages, std::string_view node, RankErasure
   const uint8_t level = LevelOf(node);
   const NodeEntries links = ParseEntries(EntriesOf(node));
   std::vector<ChildRun> runs;
+  runs.reserve(links.size());
   bool has_missed = false;
   for (const NodeEntry& link : links) {
     const uint64_t end = erasure.begin + link.link().size;
@@ -215,8 +216,11 @@ std::string EraseInnerEntries(PageSet& pages, std::string_view node, RankErasure
   if (has_missed) throw PageMissing();
   std::string edited;
   for (const ChildRun& run : runs) {
-    if (run.unchanged != nullptr) edited += run.unchanged->bytes;
-    WritePieces(pages, level - 1, run.entries, run.numbers, &edited);
+    if (run.unchanged != nullptr) {
+      edited += run.unchanged->bytes;
+    } else {
+      WritePieces(pages, level - 1, run.entries, run.numbers, &edited);
+    }
   }
   return edited;
 }

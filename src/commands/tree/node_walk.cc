@@ -4,6 +4,8 @@
 #include <optional>
 #include <utility>
 
+#include "base/bytes.h"
+
 namespace kindred {
 namespace {
 
@@ -13,36 +15,66 @@ std::pair<uint64_t, uint64_t> Within(uint64_t from, uint64_t to, uint64_t begin,
           std::clamp(to, begin, begin + size) - begin};
 }
 
+// The first eight bytes as a number, padded with zeros. It decides most comparisons without a call.
+inline uint64_t HeadOf(std::string_view key) {
+  const size_t size = std::min(key.size(), sizeof(uint64_t));
+  if (size >= sizeof(uint32_t)) {
+    const uint64_t first = ByteReader(key).U32();
+    const uint64_t last = ByteReader(key.substr(size - sizeof(uint32_t))).U32();
+    return first << 32 | last << (64 - 8 * size);
+  }
+  uint64_t head = 0;
+  for (size_t i = 0; i < size; ++i) head |= uint64_t{static_cast<uint8_t>(key[i])} << (56 - 8 * i);
+  return head;
+}
+
 }  // namespace
 
-std::string_view ChildOf(PageSet& pages, const NodeEntry& entry, uint8_t level) {
+[[gnu::noinline]] std::string_view ChildOf(PageSet& pages, const NodeEntry& entry, uint8_t level) {
   const std::string_view child = pages.Read(entry.link());
   if (LevelOf(child) + 1 != level) FailAsDamaged();
   return child;
 }
 
-NodeEntry FindEntry(PageSet& pages, std::string_view node, uint64_t rank) {
-  const uint8_t level = LevelOf(node);
-  for (EntryReader in(EntriesOf(node));;) {
-    const NodeEntry entry = in.Next();
-    const uint64_t size = level == 0 ? 1 : entry.link().size;
-    if (rank < size)
-      return level == 0 ? entry : FindEntry(pages, ChildOf(pages, entry, level), rank);
-    rank -= size;
+const NodeCursor::Place& NodeCursor::Seek(const auto& is_before) {
+  if (path_.empty()) path_.push_back({root_});
+  for (size_t depth = 0;; ++depth) {
+    Place place = path_[depth];
+    if (place.rank != place.node_rank && !is_before(place.key_before, place.rank))
+      place = {place.node, place.node_rank};
+    const uint8_t level = LevelOf(place.node);
+    for (EntryReader in(place.rest); !in.AtEnd(); place.rest = in.rest()) {
+      const NodeEntry entry = in.Next();
+      const uint64_t end = place.rank + (level == 0 ? 1 : entry.link().size);
+      if (!is_before(entry.key, end)) break;
+      place.rank = end;
+      place.key_before = entry.key;
+    }
+    if (place.rest.size() != path_[depth].rest.size()) {
+      path_.erase(path_.begin() + depth + 1, path_.end());
+      path_[depth] = place;
+    }
+    if (level == 0 || place.rest.empty()) return path_[depth];
+    if (depth + 1 == path_.size()) {
+      path_.push_back({ChildOf(pages_, EntryReader(place.rest).Next(), level), place.rank});
+    } else {
+      pages_.Spend(1);
+    }
   }
 }
 
-uint64_t CountBefore(PageSet& pages, std::string_view node, std::string_view key, bool is_upper) {
-  const uint8_t level = LevelOf(node);
-  uint64_t count = 0;
-  for (EntryReader in(EntriesOf(node)); !in.AtEnd();) {
-    const NodeEntry entry = in.Next();
-    const bool is_before = is_upper ? entry.key <= key : entry.key < key;
-    if (!is_before && level == 0) break;
-    if (!is_before) return count + CountBefore(pages, ChildOf(pages, entry, level), key, is_upper);
-    count += level == 0 ? 1 : entry.link().size;
-  }
-  return count;
+NodeEntry NodeCursor::EntryAt(uint64_t rank) {
+  const auto is_before = [rank](std::string_view, uint64_t end) { return end <= rank; };
+  return EntryReader(Seek(is_before).rest).Next();
+}
+
+[[gnu::flatten]] uint64_t NodeCursor::CountBefore(std::string_view key, bool is_upper) {
+  if (root_.empty()) return 0;
+  const auto is_before = [=, head = HeadOf(key)](std::string_view other, uint64_t) {
+    if (const uint64_t its_head = HeadOf(other); its_head != head) return its_head < head;
+    return is_upper ? other <= key : other < key;
+  };
+  return Seek(is_before).rank;
 }
 
 bool VisitEntries(PageSet& pages, std::string_view node, uint64_t from, uint64_t to, bool descends,

@@ -5,8 +5,10 @@
 #define KINDRED_TREE_NODE_WALK_H_
 
 #include <cstdint>
+#include <string>
 #include <string_view>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/functional/function_ref.h"
 #include "tree/page_set.h"
 
@@ -15,9 +17,38 @@ namespace kindred {
 // The node that an inner entry of a node of `level` links to.
 std::string_view ChildOf(PageSet& pages, const NodeEntry& entry, uint8_t level);
 
-NodeEntry FindEntry(PageSet& pages, std::string_view node, uint64_t rank);
-// How many entries have a key that is less than `key`, or with `is_upper` not greater.
-uint64_t CountBefore(PageSet& pages, std::string_view node, std::string_view key, bool is_upper);
+// Searches below a root. A search goes on from where the last one has ended, unless it has to go
+// back. So searches in ascending order read each node once, as a merge does.
+class NodeCursor {
+ public:
+  // Both outlive it.
+  NodeCursor(PageSet& pages, const std::string& root) : pages_(pages), root_(root) {}
+  NodeCursor(const NodeCursor&) = delete;
+
+  NodeEntry EntryAt(uint64_t rank);
+  // How many entries have a key that is less than `key`, or with `is_upper` not greater.
+  uint64_t CountBefore(std::string_view key, bool is_upper);
+
+  // To be called before the root or one of its pages changes.
+  void Reset() { path_.clear(); }
+
+ private:
+  // A place between the entries of a node.
+  struct Place {
+    std::string_view node;
+    uint64_t node_rank = 0;
+    std::string_view rest = EntriesOf(node);
+    uint64_t rank = node_rank;
+    std::string_view key_before = {};
+  };
+
+  // `is_before(key, end)`: an entry with that key, whose ranks end there, lies before the goal.
+  const Place& Seek(const auto& is_before);
+
+  PageSet& pages_;
+  const std::string& root_;
+  absl::InlinedVector<Place, 3> path_;  // from the root down; each is at the link to the next
+};
 
 // The entries in [from, to). False: `visit` has returned false.
 bool VisitEntries(PageSet& pages, std::string_view node, uint64_t from, uint64_t to, bool descends,

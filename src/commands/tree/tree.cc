@@ -36,10 +36,10 @@ Tree::Tree(PageSet& pages, Root root, bool is_queue)
 }
 
 NodeEntry Tree::EntryAt(uint64_t rank) {
-  if (rank < front_size_) return FindEntry(pages_, root_.front, rank);
+  if (rank < front_size_) return NodeCursor(pages_, root_.front).EntryAt(rank);
   rank -= front_size_;
-  if (rank < body_size_) return FindEntry(pages_, root_.body, rank);
-  return FindEntry(pages_, root_.back, rank - body_size_);
+  if (rank < body_size_) return body_cursor_.EntryAt(rank);
+  return NodeCursor(pages_, root_.back).EntryAt(rank - body_size_);
 }
 
 Tree::Entry Tree::Loaded(const NodeEntry& entry) {
@@ -59,9 +59,10 @@ uint64_t Tree::LowerBound(std::string_view key) { return Bound(key, false); }
 uint64_t Tree::UpperBound(std::string_view key) { return Bound(key, true); }
 
 uint64_t Tree::Bound(std::string_view key, bool is_upper) {
-  uint64_t rank = CountBefore(pages_, root_.front, key, is_upper);
-  if (rank == front_size_) rank += CountBefore(pages_, root_.body, key, is_upper);
-  if (rank == front_size_ + body_size_) rank += CountBefore(pages_, root_.back, key, is_upper);
+  uint64_t rank = NodeCursor(pages_, root_.front).CountBefore(key, is_upper);
+  if (rank == front_size_) rank += body_cursor_.CountBefore(key, is_upper);
+  if (rank == front_size_ + body_size_)
+    rank += NodeCursor(pages_, root_.back).CountBefore(key, is_upper);
   return rank;
 }
 
@@ -174,6 +175,8 @@ void Tree::Erase(uint64_t from, uint64_t to, std::string* detached) {
 }
 
 void Tree::EraseRanks(std::vector<uint64_t> ranks) {
+  if (ranks.size() == 1) return Erase(ranks.front());
+  body_cursor_.Reset();
   std::ranges::sort(ranks);
   if (!ranks.empty() && ranks.back() >= size()) FailAsDamaged();
   const auto apply = [&](auto how, std::string& node, uint64_t begin, uint64_t& size) {
@@ -192,6 +195,7 @@ void Tree::EraseRanks(std::vector<uint64_t> ranks) {
 void Tree::Splice(uint64_t from, uint64_t to, std::string_view entries, uint64_t count,
                   std::string* detached) {
   if (from > to || to > size()) FailAsDamaged();
+  body_cursor_.Reset();
   const uint64_t back_begin = front_size_ + body_size_;
   // An entry that goes between the body and an end of a queue joins the end.
   const bool joins_end = is_queue_ && from == to;
@@ -236,6 +240,7 @@ void Tree::RefillEnd(bool is_front) {
   std::string leaf(1, '\0');
   for (std::string_view entry : taken) leaf += entry;
   const uint64_t from = is_front ? 0 : body_size_ - taken.size();
+  body_cursor_.Reset();
   root_.body = EditRoot(pages_, root_.body, {from, from + taken.size(), {}, false});
   body_size_ -= taken.size();
   (is_front ? root_.front : root_.back) = std::move(leaf);
@@ -256,6 +261,7 @@ void Tree::SpillEnd(bool is_front, size_t kept_bytes_max) {
   }
   const size_t cut = is_front ? kept_bytes : all.size() - kept_bytes;
   const uint64_t at = is_front ? 0 : body_size_;
+  body_cursor_.Reset();
   root_.body =
       EditRoot(pages_, root_.body, {at, at, is_front ? all.substr(cut) : all.substr(0, cut)});
   body_size_ += end_size - kept;

@@ -5,6 +5,8 @@
 // The tree does not order anything. A caller that looks up keys inserts at the rank that keeps them
 // ascending; equal keys may follow each other. A list leaves them all empty.
 //
+// Look-ups in ascending order, without a change between them, read each node only once.
+//
 // A queue keeps its first and last leaves in the root too, so most pushes and pops touch no page.
 //
 // Every method may throw PageMissing or CommandError (tree/tree_stop.h). Views that it returns are
@@ -23,6 +25,7 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "tree/node_walk.h"
 #include "tree/page_set.h"
 
 namespace kindred {
@@ -107,6 +110,7 @@ class Tree {
 
   PageSet& pages_;
   Root root_;
+  NodeCursor body_cursor_{pages_, root_.body};
   const bool is_queue_;
   uint64_t front_size_, body_size_, back_size_;
   uint64_t inserts_at_ends_ = 0;

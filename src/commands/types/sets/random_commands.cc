@@ -1,6 +1,5 @@
 // SPOP and SRANDMEMBER. Members are drawn by rank, so each is equally likely.
 #include <algorithm>
-#include <functional>
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
@@ -18,7 +17,7 @@ constexpr uint64_t kDrawnMembersMax = 10'000'000;
 constexpr size_t kRepeatedMemberBytesMax = size_t{512} << 20;
 constexpr std::string_view kTooManyMembers = "ERR value is out of range";
 
-// `count` different ranks below `size` by Floyd's algorithm, the highest first.
+// `count` different ranks below `size` by Floyd's algorithm, ascending.
 // REQUIRES: count <= size
 std::vector<uint64_t> DrawRanks(uint64_t count, uint64_t size, Random& random) {
   if (count > kDrawnMembersMax) Fail(kTooManyMembers);
@@ -27,7 +26,7 @@ std::vector<uint64_t> DrawRanks(uint64_t count, uint64_t size, Random& random) {
     if (!drawn.insert(random.Below(last + 1)).second) drawn.insert(last);
   }
   std::vector<uint64_t> ranks(drawn.begin(), drawn.end());
-  std::ranges::sort(ranks, std::greater());
+  std::ranges::sort(ranks);
   return ranks;
 }
 

@@ -144,6 +144,11 @@ void SortedSet::ScanWhile(uint64_t from, uint64_t to,
   });
 }
 
+void SortedSet::ScanByHash(uint64_t from, uint64_t to, Visit visit) {
+  by_member_.ForRanks(
+      from, to, [&](const Dictionary::Item& item) { visit(item.name, DecodeScore(item.value)); });
+}
+
 std::vector<ScoredMember> SortedSet::Slice(uint64_t from, uint64_t to, Tree::Order order) {
   std::vector<ScoredMember> members;
   Scan(from, to, order, [&](std::string_view member, double score) {
@@ -191,13 +196,13 @@ bool SortedSet::Remove(std::string_view member) {
   return true;
 }
 
-// In the dictionary's order, a look-up finds its pages in the processor's cache.
+// The members are looked up in the dictionary's order, so that each of its pages is read once.
 void SortedSet::Erase(uint64_t from, uint64_t to) {
   std::vector<std::pair<uint64_t, std::string>> members;
   Scan(from, to, Tree::Order::kAscending, [&](std::string_view member, double) {
     members.emplace_back(Dictionary::OrderOf(member), member);
   });
-  std::ranges::sort(members);
+  std::ranges::sort(members, {}, [](const auto& member) { return member.first; });
   std::vector<uint64_t> ranks;
   ForEachElement(members.size(), [&](size_t i) {
     const Dictionary::Place place = by_member_.Find(members[i].second);

@@ -68,6 +68,8 @@ class SortedSet {
   // Ascending until `visit` returns false, as Tree::ScanWhile.
   void ScanWhile(uint64_t from, uint64_t to,
                  absl::FunctionRef<bool(std::string_view member, double score)> visit);
+  // As Scan, but ranks follow the hashes. Another set finds the members fastest in that order.
+  void ScanByHash(uint64_t from, uint64_t to, Visit visit);
   // What Scan visits, as a copy.
   std::vector<ScoredMember> Slice(uint64_t from, uint64_t to, Tree::Order order);
   // A step of ZSCAN, as Dictionary::Scan. A small set is visited at once, in order.

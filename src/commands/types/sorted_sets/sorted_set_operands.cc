@@ -38,7 +38,7 @@ std::optional<double> SortedSetOperands::Operand::ScoreOf(std::string_view membe
 }
 
 void SortedSetOperands::Operand::Scan(uint64_t from, uint64_t to, SortedSet::Visit visit) {
-  if (sorted.has_value()) return sorted->Scan(from, to, Tree::Order::kAscending, visit);
+  if (sorted.has_value()) return sorted->ScanByHash(from, to, visit);
   if (!plain.has_value()) return;
   if (to - from == size())
     return plain->ForEach([&](std::string_view member) { visit(member, kPlainScore); });

@@ -236,6 +236,47 @@ TEST_P(RandomTree, FindsKeysAsAMultisetDoes) {
   ExpectNoPageLeaked(stored_);
 }
 
+// Keys have 0 to 11 bytes, and many differ only in trailing zeros or in a high bit.
+TEST_P(RandomTree, FindsKeysAndRanksInAnyOrderBetweenChanges) {
+  stored_.source.is_cold = false;
+  std::vector<std::string> model;
+  const auto any_key = [&] {
+    std::string key(random_.Below(12), '\0');
+    for (char& byte : key) byte = "\0\0\0a\xff"[random_.Below(5)];
+    return key;
+  };
+  const auto look_up = [&](Tree& tree, const std::string& key) {
+    const uint64_t rank = std::ranges::lower_bound(model, key) - model.begin();
+    EXPECT_EQ(tree.LowerBound(key), rank);
+    EXPECT_EQ(tree.UpperBound(key), std::ranges::upper_bound(model, key) - model.begin() + 0u);
+    for (uint64_t near = rank - std::min<uint64_t>(rank, 2); near < rank + 2; ++near) {
+      if (near >= model.size()) break;
+      EXPECT_EQ(tree.KeyAt(near), model[near]);
+    }
+    return rank;
+  };
+  stored_.Do([&](Tree& tree) {
+    for (int step = 0; step < 3000 && !HasFailure(); ++step) {
+      const std::string key = any_key();
+      const uint64_t rank = look_up(tree, key), what = random_.Below(10);
+      if (what < 6) {
+        tree.Insert(rank, key, "v");
+        model.insert(model.begin() + rank, key);
+      } else if (what == 6 && rank + 2 < model.size()) {
+        tree.EraseRanks({rank, rank + 2});
+        for (const uint64_t each : {rank + 2, rank}) model.erase(model.begin() + each);
+      } else if (what == 7 && !model.empty()) {
+        tree.Erase(0);
+        model.erase(model.begin());
+      } else if (what == 8) {
+        model.push_back(model.empty() ? key : model.back());
+        tree.Append(model.back(), "a longer value");
+      }
+      look_up(tree, key);
+    }
+  });
+}
+
 INSTANTIATE_TEST_SUITE_P(Shapes, RandomTree,
                          testing::Combine(testing::Bool(), testing::Values(32, 100, 512)));
 
