@@ -69,8 +69,13 @@ EntryReferences::Victims EntryReferences::Choose(const StreamTrim& trim) const {
 
 uint64_t EntryReferences::Trim(const StreamTrim& trim) {
   if (policy_ == ReferencePolicy::kKeep) return stream_.Trim(trim);
-  Preload(std::min(trim.excess, trim.limit));
-  const Victims victims = Choose(trim);
+  Victims victims;
+  try {
+    victims = Choose(trim);
+  } catch (const PageMissing&) {
+    Preload(std::min(trim.excess, trim.limit));
+    throw;
+  }
   ForEachElement(victims.ids.size(), [&](size_t i) {
     if (policy_ == ReferencePolicy::kDelete) Release(victims.ids[i]);
     if (i >= victims.oldest) stream_.Remove(victims.ids[i]);

@@ -44,5 +44,12 @@ TEST_F(StreamDeletions, TrimmingPassesOverWhatAGroupNeeds) {
   EXPECT_EQ(Do("xpending s g"), "*4 :1 5-0 5-0 *1 *2 alice 1");
 }
 
+TEST_F(StreamDeletions, ATrimBehindManyPendingEntriesLoadsTheirPagesTogether) {
+  FillPending(1000);
+  Do("xack s g 900");
+  EXPECT_EQ(Do("xtrim s acked maxlen 0"), ":1");
+  EXPECT_LT(runs, 20u);
+}
+
 }  // namespace
 }  // namespace kindred
