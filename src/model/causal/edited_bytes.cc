@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <utility>
 #include <vector>
 
@@ -91,12 +92,13 @@ std::string_view EditedBytes::PieceAt(size_t offset) const {
   CHECK(offset < size_);
   const void* node = root_.get();
   size_t span = kRootSpan;
+  // The span is a power of two. Divisions would take most of the time of a BITCOUNT.
   while (node != nullptr && span > kChunkBytes) {
     span /= kFanout;
-    node = ChildOf(node, offset / span % kFanout);
+    node = ChildOf(node, (offset >> std::countr_zero(span)) % kFanout);
   }
-  const size_t count = std::min(span - offset % span, size_ - offset);
-  if (node != nullptr) return {static_cast<const Chunk*>(node)->data() + offset % span, count};
+  const size_t within = offset & (span - 1), count = std::min(span - within, size_ - offset);
+  if (node != nullptr) return {static_cast<const Chunk*>(node)->data() + within, count};
   if (offset < base_->size()) return std::string_view(*base_).substr(offset, count);
   return {kZeroChunk.data(), std::min(count, kChunkBytes)};
 }

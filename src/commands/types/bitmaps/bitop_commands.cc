@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "base/vectorized.h"
 #include "bitmaps/bitmap_families.h"
 #include "command/handler_tools.h"
 #include "fmt/format.h"
@@ -50,12 +51,21 @@ bool CheckBitop(Args args, ReplyWriter& reply) {
   return true;
 }
 
+template <typename Operation>
+VECTORIZED void CombineBytes(const char* __restrict in, char* __restrict out, size_t bytes,
+                             Operation operation) {
+  constexpr size_t kStepBytes = 256;
+  for (; bytes >= kStepBytes; in += kStepBytes, out += kStepBytes, bytes -= kStepBytes) {
+    for (size_t i = 0; i < kStepBytes; ++i) out[i] = static_cast<char>(operation(out[i], in[i]));
+  }
+  for (size_t i = 0; i < bytes; ++i) out[i] = static_cast<char>(operation(out[i], in[i]));
+}
+
 // A shorter operand goes on in zeros, up to the end of `result`.
 template <typename Operation>
 void Combine(std::string_view operand, std::string* result, Operation operation) {
   char* const out = result->data();
-  for (size_t i = 0; i < operand.size(); ++i)
-    out[i] = static_cast<char>(operation(out[i], operand[i]));
+  CombineBytes(operand.data(), out, operand.size(), operation);
   if (operation('\1', '\0') == 0) std::fill(out + operand.size(), out + result->size(), '\0');
 }
 
@@ -70,14 +80,14 @@ std::string Fold(BitOperands operands, size_t bytes, Operation operation) {
 }
 
 std::string BitsOfExactlyOne(BitOperands operands, size_t bytes) {
-  std::string once(bytes, '\0'), repeated(bytes, '\0');
+  std::string any(bytes, '\0'), repeated(bytes, '\0'), again;
   for (const std::string_view operand : operands) {
-    for (size_t i = 0; i < operand.size(); ++i) {
-      repeated[i] = static_cast<char>(repeated[i] | (once[i] & operand[i]));
-      once[i] = static_cast<char>((once[i] | operand[i]) & ~repeated[i]);
-    }
+    Combine(operand, &again.assign(any, 0, operand.size()), std::bit_and());
+    Combine(again, &repeated, std::bit_or());
+    Combine(operand, &any, std::bit_or());
   }
-  return once;
+  Combine(repeated, &any, std::bit_xor());
+  return any;
 }
 
 std::string Evaluate(BitOperation operation, BitOperands operands, size_t bytes) {

@@ -4,6 +4,7 @@
 #include <cstring>
 
 #include "base/check.h"
+#include "base/vectorized.h"
 
 namespace kindred {
 namespace {
@@ -16,9 +17,10 @@ uint64_t WordAt(std::string_view bytes, size_t at) {
   return word;
 }
 
-uint64_t CountBytes(std::string_view bytes) {
+VECTORIZED uint64_t CountBytes(std::string_view bytes) {
   uint64_t count = 0;
   size_t at = 0;
+#pragma GCC unroll 8
   for (; at + kWordBytes <= bytes.size(); at += kWordBytes) {
     count += static_cast<uint64_t>(std::popcount(WordAt(bytes, at)));
   }
@@ -26,6 +28,20 @@ uint64_t CountBytes(std::string_view bytes) {
     count += static_cast<uint64_t>(std::popcount(static_cast<uint8_t>(bytes[at])));
   }
   return count;
+}
+
+// How many of the first bytes are `byte`.
+VECTORIZED size_t CountLeading(std::string_view bytes, uint8_t byte) {
+  constexpr size_t kBlockBytes = 128;
+  size_t at = 0;
+  for (; at + kBlockBytes <= bytes.size(); at += kBlockBytes) {
+    uint8_t differing = 0;
+    for (size_t i = 0; i < kBlockBytes; ++i)
+      differing |= static_cast<uint8_t>(bytes[at + i]) ^ byte;
+    if (differing != 0) break;
+  }
+  while (at < bytes.size() && static_cast<uint8_t>(bytes[at]) == byte) ++at;
+  return at;
 }
 
 }  // namespace
@@ -48,20 +64,10 @@ uint64_t CountBits(std::string_view bytes, IndexRange range) {
 
 std::optional<uint64_t> FindBit(std::string_view bytes, bool wanted, IndexRange range) {
   CHECK(range.first <= range.last && range.last / 8 < bytes.size());
-  const uint64_t without = wanted ? 0 : ~uint64_t{0};  // a word that has no such bit
-  uint64_t bit = range.first;
-  while (bit <= range.last) {
-    const size_t at = bit / 8;
-    const bool at_byte = bit % 8 == 0;
-    if (at_byte && at + kWordBytes <= bytes.size() && WordAt(bytes, at) == without) {
-      bit += kWordBytes * 8;
-    } else if (at_byte && static_cast<uint8_t>(bytes[at]) == static_cast<uint8_t>(without)) {
-      bit += 8;
-    } else if (BitAt(bytes, bit) == wanted) {
-      return bit;
-    } else {
-      ++bit;
-    }
+  bytes = bytes.substr(0, range.last / 8 + 1);
+  for (uint64_t bit = range.first; bit <= range.last; ++bit) {
+    if (bit % 8 == 0) bit += 8 * CountLeading(bytes.substr(bit / 8), wanted ? 0 : 0xff);
+    if (bit <= range.last && BitAt(bytes, bit) == wanted) return bit;
   }
   return std::nullopt;
 }

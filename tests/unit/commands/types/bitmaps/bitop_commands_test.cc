@@ -76,5 +76,22 @@ TEST_F(BitopCommandsTest, HasTheOperatorsOfRedis8) {
             "-ERR BITOP DIFF1 must be called with at least two source keys.");
 }
 
+TEST_F(BitopCommandsTest, LongOperandsOfDifferentLengthsAreCombinedInEveryByte) {
+  value_bytes_max = 1000;
+  std::string a, b, both, one;
+  for (int i = 0; i < 777; ++i) {
+    const int x = i * 7 % 251, y = i < 600 ? i * 13 % 241 : 0;
+    a.push_back(static_cast<char>(x));
+    if (i < 600) b.push_back(static_cast<char>(y));
+    both.push_back(static_cast<char>(x & y));
+    one.push_back(static_cast<char>(x ^ y));
+  }
+  Run({"mset", "a", a, "b", b});
+  EXPECT_EQ(Run({"bitop", "and", "d", "a", "b"}), ":777");
+  EXPECT_EQ(keys["d"].payload, both);
+  EXPECT_EQ(Run({"bitop", "one", "d", "a", "b"}), ":777");
+  EXPECT_EQ(keys["d"].payload, one);
+}
+
 }  // namespace
 }  // namespace kindred

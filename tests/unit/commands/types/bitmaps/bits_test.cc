@@ -13,7 +13,8 @@ std::string RandomBytes(Random& random, size_t size) {
   // Mostly runs of equal bytes, so that the long steps are taken, too.
   constexpr char kBytes[] = {'\0', '\0', '\0', '\xff', '\xff', '\xff', '\x10', '\xfe'};
   std::string bytes;
-  while (bytes.size() < size) bytes.append(1 + random.Below(12), kBytes[random.Below(8)]);
+  while (bytes.size() < size)
+    bytes.append(1 + random.Below(size > 40 ? 400 : 12), kBytes[random.Below(8)]);
   bytes.resize(size);
   return bytes;
 }
@@ -28,7 +29,7 @@ TEST(Bits, TheFirstIsTheHighestOfTheFirstByte) {
 TEST(Bits, CountAndFindAgreeWithLookingAtEachBit) {
   Random random(1);
   for (int round = 0; round < 500; ++round) {
-    const std::string bytes = RandomBytes(random, 1 + random.Below(40));
+    const std::string bytes = RandomBytes(random, 1 + random.Below(round % 2 == 0 ? 40 : 1000));
     const uint64_t a = random.Below(bytes.size() * 8);
     const uint64_t b = random.Below(bytes.size() * 8);
     const IndexRange range = {std::min(a, b), std::max(a, b)};
