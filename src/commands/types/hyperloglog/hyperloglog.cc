@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/little_endian.h"
+#include "base/vectorized.h"
 #include "hyperloglog/sparse.h"
 #include "tree/tree_stop.h"
 
@@ -38,6 +39,26 @@ void RaiseDense(std::span<const HllRegister> added, std::string& dense) {
     const int flipped = (old ^ value) << shift;
     dense[at] = static_cast<char>(dense[at] ^ flipped);
     if (shift + kDenseBits > 8) dense[at + 1] = static_cast<char>(dense[at + 1] ^ (flipped >> 8));
+  }
+}
+
+// Three bytes hold four registers.
+VECTORIZED void MergeDense(const char* __restrict dense, uint8_t* __restrict all) {
+  for (size_t i = 0; i < kHllRegisters / 4; ++i) {
+    const auto a = static_cast<uint8_t>(dense[3 * i]), b = static_cast<uint8_t>(dense[3 * i + 1]),
+               c = static_cast<uint8_t>(dense[3 * i + 2]);
+    all[4 * i] = std::max<uint8_t>(all[4 * i], a & kHllValueMax);
+    all[4 * i + 1] = std::max<uint8_t>(all[4 * i + 1], (a >> 6 | b << 2) & kHllValueMax);
+    all[4 * i + 2] = std::max<uint8_t>(all[4 * i + 2], (b >> 4 | c << 4) & kHllValueMax);
+    all[4 * i + 3] = std::max<uint8_t>(all[4 * i + 3], c >> 2);
+  }
+}
+
+VECTORIZED void EncodeDense(const uint8_t* __restrict all, char* __restrict dense) {
+  for (size_t i = 0; i < kHllRegisters / 4; ++i) {
+    dense[3 * i] = static_cast<char>(all[4 * i] | all[4 * i + 1] << 6);
+    dense[3 * i + 1] = static_cast<char>(all[4 * i + 1] >> 2 | all[4 * i + 2] << 4);
+    dense[3 * i + 2] = static_cast<char>(all[4 * i + 2] >> 4 | all[4 * i + 3] << 2);
   }
 }
 
@@ -80,13 +101,7 @@ int64_t HyperLogLog::Count() const {
 }
 
 void HyperLogLog::MergeInto(HllRegisters& all) const {
-  const std::string_view registers = body();
-  if (is_dense()) {
-    for (size_t i = 0; i < kHllRegisters; ++i) all[i] = std::max(all[i], DenseValue(registers, i));
-    return;
-  }
-  for (const auto [index, value] : DecodeSparse(registers))
-    all[index] = std::max(all[index], value);
+  is_dense() ? MergeDense(body().data(), all.data()) : MergeSparse(body(), all);
 }
 
 bool HyperLogLog::Covers(std::span<const HllRegister> added) const {
@@ -94,29 +109,38 @@ bool HyperLogLog::Covers(std::span<const HllRegister> added) const {
     return std::ranges::all_of(
         added, [&](HllRegister one) { return DenseValue(body(), one.index) >= one.value; });
   }
-  const std::vector<HllRegister> used = DecodeSparse(body());
-  return std::ranges::all_of(added, [&](HllRegister one) {
-    const auto found = std::ranges::lower_bound(used, one.index, {}, &HllRegister::index);
-    return found != used.end() && found->index == one.index && found->value >= one.value;
-  });
+  HllRegisters all = {};
+  MergeInto(all);
+  return std::ranges::all_of(added, [&](HllRegister one) { return all[one.index] >= one.value; });
 }
 
-std::string HyperLogLog::With(std::span<const HllRegister> added, bool wants_dense) const {
+std::string HyperLogLog::StaleHeader() const {
   std::string header(bytes_.substr(0, kHllHeaderBytes));
   header.back() = static_cast<char>(header.back() | kHllStaleBit);
+  return header;
+}
+
+std::string HyperLogLog::With(std::span<const HllRegister> added) const {
   if (is_dense()) {
     std::string dense(body());
     RaiseDense(added, dense);
-    return header + dense;
+    return StaleHeader() + dense;
   }
   const std::vector<HllRegister> used = RaisedSparse(DecodeSparse(body()), added);
-  const std::optional<std::string> sparse = wants_dense ? std::nullopt : EncodeSparse(used);
-  if (sparse.has_value() && header.size() + sparse->size() <= kSparseStringBytesMax)
-    return header + *sparse;
-  header[kHllEncodingAt] = kHllDense;
-  std::string dense(kDenseBytes, '\0');
-  RaiseDense(used, dense);
-  return header + dense;
+  const std::optional<std::string> sparse = EncodeSparse(used);
+  if (sparse.has_value() && kHllHeaderBytes + sparse->size() <= kSparseStringBytesMax)
+    return StaleHeader() + *sparse;
+  HllRegisters all = {};
+  for (const auto [index, value] : used) all[index] = value;
+  return DenseWith(all);
+}
+
+std::string HyperLogLog::DenseWith(const HllRegisters& all) const {
+  std::string bytes = StaleHeader();
+  bytes[kHllEncodingAt] = kHllDense;
+  bytes.resize(kHllHeaderBytes + kDenseBytes);
+  EncodeDense(all.data(), &bytes[kHllHeaderBytes]);
+  return bytes;
 }
 
 }  // namespace kindred

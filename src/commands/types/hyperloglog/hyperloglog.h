@@ -40,9 +40,13 @@ class HyperLogLog {
   bool Covers(std::span<const HllRegister> added) const;
   // The string with its registers raised to these. It becomes dense when it outgrows the sparse
   // encoding, and never becomes sparse again.
-  std::string With(std::span<const HllRegister> added, bool wants_dense) const;
+  std::string With(std::span<const HllRegister> added) const;
+  // The dense string with this header, and `all` in the place of its registers.
+  std::string DenseWith(const HllRegisters& all) const;
 
  private:
+  std::string StaleHeader() const;
+
   std::string_view bytes_;
 };
 

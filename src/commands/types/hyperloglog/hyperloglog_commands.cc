@@ -40,7 +40,7 @@ void Pfadd(CommandKeys& keys, Args args, ReplyWriter& reply) {
   added.reserve(args.size() - 2);
   for (const std::string_view element : args.subspan(2)) added.push_back(HllRegisterOf(element));
   if (keys[0].value() != nullptr && old.Covers(added)) return reply.Integer(0);
-  StoreHyperLogLog(keys[0], old.With(added, /*wants_dense=*/false));
+  StoreHyperLogLog(keys[0], old.With(added));
   keys[0].Notify('$', "pfadd");
   reply.Integer(1);
 }
@@ -61,17 +61,16 @@ void Pfmerge(CommandKeys& keys, Args, ReplyWriter& reply) {
     has_dense = has_dense || source.is_dense();
   }
   std::vector<HllRegister> used;
-  for (uint16_t index = 0; index < kHllRegisters; ++index) {
+  for (uint16_t index = 0; !has_dense && index < kHllRegisters; ++index) {
     if (all[index] != 0) used.push_back({index, all[index]});
   }
-  StoreHyperLogLog(keys[0], HyperLogLogOf(keys[0]).With(used, has_dense));
+  const HyperLogLog old = HyperLogLogOf(keys[0]);
+  StoreHyperLogLog(keys[0], has_dense ? old.DenseWith(all) : old.With(used));
   keys[0].Notify('$', "pfadd");
   reply.Simple("OK");
 }
 
-void ReplyHllRegisters(const HyperLogLog& counter, ReplyWriter& reply) {
-  HllRegisters all = {};
-  counter.MergeInto(all);
+void ReplyHllRegisters(const HllRegisters& all, ReplyWriter& reply) {
   reply.Array(all.size());
   for (const uint8_t value : all) reply.Integer(value);
 }
@@ -84,15 +83,14 @@ void Pfdebug(CommandKeys& keys, Args args, ReplyWriter& reply) {
     if (counter.is_dense()) Fail(kPfdebugNotSparse);
     return reply.Bulk(DescribeSparse(counter.body()));
   }
-  if (SameWord(args[1], "getreg")) {
-    ReplyHllRegisters(counter, reply);
-  } else if (SameWord(args[1], "todense")) {
-    reply.Integer(counter.is_dense() ? 0 : 1);
-  } else {
+  const bool wants_registers = SameWord(args[1], "getreg");
+  if (!wants_registers && !SameWord(args[1], "todense"))
     Fail("ERR Unknown PFDEBUG subcommand '" + std::string(args[1]) + "'");
-  }
+  HllRegisters all = {};
+  counter.MergeInto(all);
+  wants_registers ? ReplyHllRegisters(all, reply) : reply.Integer(counter.is_dense() ? 0 : 1);
   // GETREG makes it dense too, as in Redis.
-  if (!counter.is_dense()) StoreHyperLogLog(keys[0], counter.With({}, /*wants_dense=*/true));
+  if (!counter.is_dense()) StoreHyperLogLog(keys[0], counter.DenseWith(all));
 }
 
 constexpr CommandRow kHyperLogLogRows[] = {

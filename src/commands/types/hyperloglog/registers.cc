@@ -3,8 +3,10 @@
 #include <bit>
 #include <cmath>
 #include <numbers>
+#include <numeric>
 
 #include "base/murmur.h"
+#include "base/vectorized.h"
 
 namespace kindred {
 namespace {
@@ -36,6 +38,18 @@ double Tau(double x) {
   }
 }
 
+// One pass of vector instructions for each value is faster than one that increments counters.
+VECTORIZED uint32_t CountRegisters(const HllRegisters& registers, uint8_t value) {
+  constexpr size_t kLanes = 128;
+  static_assert(kHllRegisters / kLanes <= UINT8_MAX);
+  std::array<uint8_t, kLanes> counts = {};
+  for (size_t at = 0; at < kHllRegisters; at += kLanes) {
+#pragma GCC unroll 8
+    for (size_t i = 0; i < kLanes; ++i) counts[i] += registers[at + i] == value ? 1 : 0;
+  }
+  return std::accumulate(counts.begin(), counts.end(), uint32_t{0});
+}
+
 }  // namespace
 
 HllRegister HllRegisterOf(std::string_view element) {
@@ -47,7 +61,10 @@ HllRegister HllRegisterOf(std::string_view element) {
 
 int64_t EstimateCardinality(const HllRegisters& registers) {
   std::array<uint32_t, kHllValueMax + 1> histogram = {};
-  for (const uint8_t value : registers) ++histogram[value];
+  for (size_t value = 0, counted = 0; value <= kHllValueMax && counted < kHllRegisters; ++value) {
+    histogram[value] = CountRegisters(registers, static_cast<uint8_t>(value));
+    counted += histogram[value];
+  }
   constexpr double kAll = kHllRegisters;
   double sum = kAll * Tau((kAll - histogram[kHllValueBits + 1]) / kAll);
   for (size_t value = kHllValueBits; value > 0; --value) sum = (sum + histogram[value]) / 2;

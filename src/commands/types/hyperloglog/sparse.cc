@@ -1,5 +1,7 @@
 #include "hyperloglog/sparse.h"
 
+#include <algorithm>
+
 #include "base/bytes.h"
 #include "tree/tree_stop.h"
 
@@ -20,7 +22,7 @@ struct SparseRun {
   bool is_long = false;  // it takes two bytes
 };
 
-SparseRun ReadSparseRun(ByteReader& in) {
+inline SparseRun ReadSparseRun(ByteReader& in) {
   const size_t first = in.U8();
   if ((first & kValueRunBit) != 0)
     return {static_cast<uint8_t>((first >> 2) % kSparseValueMax + 1), first % kValueRunMax + 1};
@@ -46,20 +48,32 @@ size_t ValueRunLength(std::span<const HllRegister> registers) {
   return length;
 }
 
-}  // namespace
-
-std::vector<HllRegister> DecodeSparse(std::string_view sparse) {
-  std::vector<HllRegister> registers;
+// Visits the registers that are not 0, by ascending index.
+void ForSparseRegisters(std::string_view sparse, const auto& visit) {
   size_t index = 0;
   for (ByteReader in(sparse); !in.AtEnd();) {
     const SparseRun run = ReadSparseRun(in);
     if (index + run.length > kHllRegisters) Fail(kHllCorrupted);
     for (size_t i = 0; run.value != 0 && i < run.length; ++i)
-      registers.push_back({static_cast<uint16_t>(index + i), run.value});
+      visit(static_cast<uint16_t>(index + i), run.value);
     index += run.length;
   }
   if (index != kHllRegisters) Fail(kHllCorrupted);
-  return registers;
+}
+
+}  // namespace
+
+std::vector<HllRegister> DecodeSparse(std::string_view sparse) {
+  std::vector<HllRegister> used;
+  ForSparseRegisters(sparse, [&](uint16_t index, uint8_t value) {
+    used.push_back({index, value});
+  });
+  return used;
+}
+
+void MergeSparse(std::string_view sparse, HllRegisters& all) {
+  ForSparseRegisters(
+      sparse, [&](uint16_t index, uint8_t value) { all[index] = std::max(all[index], value); });
 }
 
 std::optional<std::string> EncodeSparse(std::span<const HllRegister> registers) {

@@ -24,6 +24,8 @@ namespace kindred {
 std::vector<HllRegister> DecodeSparse(std::string_view sparse);
 // The reverse. Nothing: a value is too large for this encoding.
 std::optional<std::string> EncodeSparse(std::span<const HllRegister> registers);
+// Raises each register of `all` to the value that it has in `sparse`.
+void MergeSparse(std::string_view sparse, HllRegisters& all);
 
 // For PFDEBUG DECODE: "Z:100 v:2,1 z:3 ...".
 std::string DescribeSparse(std::string_view sparse);

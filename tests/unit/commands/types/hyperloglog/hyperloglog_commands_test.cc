@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "command/argument_docs.h"
+#include "hyperloglog/hyperloglog.h"
 #include "hyperloglog/hyperloglog_families.h"
 #include "hyperloglog/sparse.h"
 #include "tests/fixtures/fake_keyspace.h"
@@ -77,6 +78,21 @@ TEST_F(PfCommands, RefusesMalformedStrings) {
 TEST_F(PfCommands, ForgedRegistersGiveTheLargestCount) {
   Run({"set", "h", std::string("HYLL\0", 5) + std::string(11 + 12'288, '\xff')});
   EXPECT_EQ(Run({"pfcount", "h"}), ":9223372036854775807");
+}
+
+TEST(Dense, HoldsEveryValueInEveryPlaceOfItsBytes) {
+  HllRegisters all = {}, read = {};
+  std::vector<HllRegister> each;
+  each.reserve(kHllRegisters);
+  for (uint16_t index = 0; index < kHllRegisters; ++index) {
+    all[index] = index % 67 % (kHllValueMax + 1);
+    each.push_back({index, all[index]});
+  }
+  const std::string dense = HyperLogLog().DenseWith(all);
+  EXPECT_EQ(dense, HyperLogLog().With(each));
+  EXPECT_EQ(dense, HyperLogLog(HyperLogLog().DenseWith({})).With(each));
+  HyperLogLog(dense).MergeInto(read);
+  EXPECT_EQ(read, all);
 }
 
 TEST(Sparse, JoinsAtMostFourEqualNeighbours) {
