@@ -5,10 +5,10 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
-#include "base/vectorized.h"
 #include "bitmaps/bitmap_families.h"
 #include "command/handler_tools.h"
 #include "fmt/format.h"
+#include "strings/vectorized.h"
 
 namespace kindred {
 namespace {

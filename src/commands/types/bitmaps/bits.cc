@@ -4,7 +4,7 @@
 #include <cstring>
 
 #include "base/check.h"
-#include "base/vectorized.h"
+#include "strings/vectorized.h"
 
 namespace kindred {
 namespace {

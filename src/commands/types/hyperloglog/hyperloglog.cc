@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "base/little_endian.h"
-#include "base/vectorized.h"
 #include "hyperloglog/sparse.h"
+#include "strings/vectorized.h"
 #include "tree/tree_stop.h"
 
 namespace kindred {

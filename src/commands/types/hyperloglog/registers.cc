@@ -6,7 +6,7 @@
 #include <numeric>
 
 #include "base/murmur.h"
-#include "base/vectorized.h"
+#include "strings/vectorized.h"
 
 namespace kindred {
 namespace {

@@ -3,8 +3,8 @@
 //
 // At -O2, g++ vectorizes only a loop with a constant count, over `__restrict` pointers. Such a
 // function must not throw, as g++ assumes that it does not.
-#ifndef KINDRED_BASE_VECTORIZED_H_
-#define KINDRED_BASE_VECTORIZED_H_
+#ifndef KINDRED_STRINGS_VECTORIZED_H_
+#define KINDRED_STRINGS_VECTORIZED_H_
 
 // The loader would run instrumented code before the sanitizer has started.
 #if defined(__x86_64__) && !defined(__clang__) && !defined(__SANITIZE_ADDRESS__) && \
@@ -14,4 +14,4 @@
 #define VECTORIZED
 #endif
 
-#endif  // KINDRED_BASE_VECTORIZED_H_
+#endif  // KINDRED_STRINGS_VECTORIZED_H_
