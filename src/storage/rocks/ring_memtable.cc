@@ -134,8 +134,9 @@ class RingMemtable : public rocksdb::MemTableRep {
     const auto size = static_cast<uint8_t>(*node->entry());  // the first byte of a varint
     return size < 0x80 ? Slice(node->entry() + 1, size) : compare_.decode_key(node->entry());
   }
-  // Asks for the memory of entries that an iterator at the beginning of `bucket` comes to soon.
-  void FetchBehind(size_t bucket) const;
+  // Asks for the memory of entries that an iterator at the beginning of `bucket` comes to soon: the
+  // first `entries` of each bucket.
+  void FetchBehind(size_t bucket, size_t entries) const;
 
  private:
   using Path = std::array<Node*, kLevels>;
@@ -211,8 +212,8 @@ size_t RingMemtable::NextOccupied(size_t bucket) const {
 }
 
 // Each look fetches an entry further down its bucket, by way of those that earlier looks fetched.
-void RingMemtable::FetchBehind(size_t bucket) const {
-  for (size_t depth = 0; depth < kFetchDepth; ++depth) {
+void RingMemtable::FetchBehind(size_t bucket, size_t entries) const {
+  for (size_t depth = 0; depth < std::min(entries, kFetchDepth); ++depth) {
     const size_t other = bucket + (kFetchDepth - depth) * kFetchStep;
     if (other >= bucket_count_) continue;
     Node* node = First(other);
@@ -363,6 +364,7 @@ class RingIterator : public rocksdb::MemTableRep::Iterator {
   const char* key() const override { return node_->entry(); }
 
   void Next() override {
+    ++steps_;
     node_ = node_->Next(0);
     if (node_ == nullptr) ToNextBucket();
   }
@@ -405,7 +407,8 @@ class RingIterator : public rocksdb::MemTableRep::Iterator {
     while (whole_ && node_ == nullptr && bucket_ + 1 < table_.bucket_count()) {
       bucket_ = table_.NextOccupied(bucket_ + 1);
       node_ = table_.First(bucket_);
-      table_.FetchBehind(bucket_);
+      // A look beyond the end of a bucket costs a mispredicted branch.
+      table_.FetchBehind(bucket_, 1 + 3 * steps_ / (2 * ++buckets_passed_));
     }
   }
   void ToPreviousBucket() {
@@ -416,6 +419,7 @@ class RingIterator : public rocksdb::MemTableRep::Iterator {
   const bool whole_;
   size_t bucket_ = 0;
   Node* node_ = nullptr;
+  size_t steps_ = 0, buckets_passed_ = 0;  // how long buckets are here
 };
 
 // RocksDB wants its iterators in an arena whose class it does not publish. But an arena is an
