@@ -46,10 +46,10 @@ bool MissingInputs::Decode(std::string_view bytes, MissingInputs* missing_inputs
 KeyDraft ScriptContext::Guess(std::string_view key, uint8_t db, uint64_t now_ms) {
   static const Record kNoRecord;
   MissingInputs::Key name{std::string(key), db};
-  auto place = guesses.lower_bound(name);
-  if (place == guesses.end() || place->first != name) {
+  auto place = guesses.find(name);
+  if (place == guesses.end()) {
     const Record& record = guess == nullptr ? kNoRecord : *guess(key, db);
-    place = guesses.try_emplace(place, std::move(name), record, now_ms);
+    place = guesses.try_emplace(std::move(name), record, now_ms).first;
   }
   return {place->first.name, db, &place->second};
 }

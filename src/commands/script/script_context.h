@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/node_hash_map.h"
 #include "command/row.h"
 #include "script/script_queries.h"
 #include "value/change.h"
@@ -39,6 +40,10 @@ struct MissingInputs {
     std::string name;
     uint8_t db = 0;
     auto operator<=>(const Key&) const = default;
+    template <typename State>
+    friend State AbslHashValue(State state, const Key& key) {
+      return State::combine(std::move(state), key.name, key.db);
+    }
   };
 
   size_t command = 0;     // of those that run as one: which it is that wants
@@ -96,7 +101,7 @@ struct ScriptContext {
   std::function<bool(const Record&)> is_outline;
 
   MissingInputs missing_inputs;
-  std::map<MissingInputs::Key, Draft> guesses;
+  absl::node_hash_map<MissingInputs::Key, Draft> guesses;
   ScriptTally tally;
   std::vector<ScriptMessage> messages;
   std::vector<std::pair<int, std::string>> log;  // what it has logged, with Redis's levels
