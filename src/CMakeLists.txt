@@ -56,7 +56,7 @@ kindred_layer(search/results aggregate index)
 
 kindred_layer(replication/message causal topology merkle value)
 kindred_layer(replication/quorum topology message)
-kindred_layer(replication/cache causal)
+kindred_layer(replication/cache causal topology value store)
 kindred_layer(replication/replica store quorum cache)
 kindred_layer(replication/history message)
 kindred_layer(replication/timelines store message)

@@ -9,7 +9,7 @@
 // [slot][place hash], and may be taken to another node. At LOCAL_QUORUM only the replicas of this
 // site count. At a level below a majority it reads only so many. Vnodes that a read lease
 // covers as a whole are read from this node's copy alone. A key whose copies may not be committed
-// is read as by GET.
+// is read as by GET. A replica reads only the slots in which it may have a record of the database.
 //
 // Owned by its loop's Node.
 #ifndef KINDRED_COORDINATOR_KEYSPACE_H_
@@ -26,6 +26,7 @@
 #include <vector>
 
 #include "base/random.h"
+#include "cache/key_counts.h"
 #include "coordinator/concluder.h"
 #include "loop/rounds.h"
 #include "loop/waits.h"
@@ -86,7 +87,7 @@ class Keyspace {
     bool is_unknown = false;  // a replica cannot tell what is committed
     std::vector<Record> undecided;
 
-    void Add(Record stored);
+    void Add(Record&& stored);
   };
   // A command that is not answered yet.
   struct Job {
@@ -123,6 +124,7 @@ class Keyspace {
     size_t looked_at = 0;            // entries examined, matching or not
     uint32_t page_entries = 0;       // of the next page: they grow as long as little is found
     bool wrapped = false;            // RANDOMKEY came to the end and began again
+    bool has_entered_slot = false;   // it began again within a crowded slot
     bool has_tagged_cursor = false;  // CLUSTERSCAN
     bool is_continued = false;       // its cursor is not 0
     bool is_local = false;           // at LOCAL_QUORUM
@@ -196,18 +198,20 @@ class Keyspace {
   void Scan(Job& job, const Turn& turn);
   bool PickLeasedRange(Job& job, const Turn& turn) const;
   static bool PickRange(Job& job, const Turn& turn);
+  SlotSet SlotsToRead(AskedPage* asked, const Turn& turn);
   PendingPage PageOf(const AskedPage& asked, Page read, const Turn& turn) const;
   void OnScanned(const AskedPage& asked, Page read, const Turn& turn);
   void SendPage(LinkId link, PendingPage page, const Turn& turn);
   void OnPages(Job& job, std::map<Peer, ScanTell>&& pages, const Turn& turn);
   void MergePage(Job& job, Peer from, ScanTell&& tell, const Turn& turn) const;
-  bool IsListed(const Job& job, std::string_view key, Record record, const Turn& turn) const;
+  bool IsListed(const Job& job, std::string_view key, const Record& record, const Turn& turn) const;
   bool IsCommitted(const Job& job, std::string_view key, const Copies& copies,
                    const Turn& turn) const;
   bool IsCertain(const Job& job, std::string_view key, const Copies& copies,
                  const Turn& turn) const;
   void Confirm(Job& job, const Turn& turn);
   void ReadKey(const Job& job, const std::string& key, const Turn& turn);
+  bool DrawsAgainInSlot(Job& job);
   void GoOnWithScan(Job& job, const Turn& turn);
   std::string TakeKeys(Job& job, const Turn& turn);
   void FinishScan(Job& job, const Turn& turn);

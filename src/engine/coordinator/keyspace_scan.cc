@@ -28,17 +28,18 @@
 namespace kindred {
 namespace {
 
-constexpr uint32_t kPageEntriesMin = 32;  // the first page's; each further one is twice as long
-constexpr uint32_t kPageEntries = 500;    // until they are that long
-constexpr uint32_t kPageEntriesMax = 10000;
+constexpr uint32_t kPageEntriesMin = 32;     // the first page's; each further one is twice as long
+constexpr uint32_t kPageEntries = 500;       // until so many of them are sent,
+constexpr uint32_t kPageEntriesMax = 10000;  // or so many are read
+constexpr size_t kSentPatternBytesMax = 1024;  // a longer one is matched by the coordinator alone
 constexpr uint64_t kScanMs = 10;  // so long a SCAN looks for as many keys as it was asked for
 constexpr size_t kBulkOverheadBytes = 6;  // of a key in a reply, at least
-constexpr uint32_t kSample = 64;          // so many keys RANDOMKEY draws from, if it can
+constexpr uint32_t kSample = 8;           // so many entries RANDOMKEY draws from, if it can
 
 constexpr size_t kScanReadsMax = 128;  // that a scan reads at a time
 
 constexpr uint32_t kWidenedVnodesMax = 128;
-constexpr uint32_t kLeasedVnodesPerEntry = 2;  // of a page: bounds the leases that a step checks
+constexpr uint32_t kLeasedVnodesPerEntry = 2;  // of a page: bounds the leases of a narrow step
 // A SCAN that is continued has so many vnodes validated for leases. That costs more than it saves
 // unless its page has some keys, and some for each vnode.
 constexpr uint32_t kVnodesValidatedAhead = 32;
@@ -63,30 +64,33 @@ uint64_t CursorOf(std::string_view position) {
 // Where the place of a key begins.
 std::string PlaceOf(std::string_view record_key) { return PositionOf(CursorOf(record_key)); }
 
+uint64_t SlotAt(std::string_view position) { return CursorOf(position) >> 32; }
+
 // The head of a collection tells whether it is flushed, and which version is the newest.
-ScanTell::Item ItemOfPage(std::string key, Record record) {
-  for (Version& version : record.versions) {
+void DropValues(Record* record) {
+  for (Version& version : record->versions) {
     std::string head;
     ByteWriter out(&head);
     if (IsCollection(version.kind)) CollectionHead::Of(version).Encode(out);
     version.payload = std::move(head);
   }
-  return {std::move(key), std::move(record)};
 }
 
-// `vnodes`: see ScanAsk.
+size_t BytesOfVnodes(uint32_t count) { return (count + 7) / 8; }
+
+// `vnodes`: see ScanAsk::filter.
 bool HasVnode(std::string_view vnodes, size_t vnode) {
   return vnodes.empty() ||
          (vnode / 8 < vnodes.size() && (vnodes[vnode / 8] >> (vnode % 8) & 1) != 0);
 }
 
 void AddVnode(uint32_t vnode, uint32_t count, std::string* vnodes) {
-  if (vnodes->empty()) vnodes->resize((count + 7) / 8);
+  if (vnodes->empty()) vnodes->resize(BytesOfVnodes(count));
   (*vnodes)[vnode / 8] = static_cast<char>((*vnodes)[vnode / 8] | 1 << (vnode % 8));
 }
 
 uint32_t VnodeAt(const Topology& topology, std::string_view position) {
-  const uint64_t slot = std::min<uint64_t>(CursorOf(position) >> 32, kSlots - 1);
+  const uint64_t slot = std::min<uint64_t>(SlotAt(position), kSlots - 1);
   return topology.VnodeOf(static_cast<uint16_t>(slot));
 }
 
@@ -94,13 +98,31 @@ std::string EndOfVnode(const Topology& topology, uint32_t vnode) {
   return PositionOf(CursorAt(topology.SlotsOf(vnode).second + 1u));
 }
 
-// For ScanRequest::skip_to. The slots are divided among `count` vnodes as a Topology does.
-std::string NextOfVnodes(std::string_view vnodes, uint32_t count, std::string_view record_key) {
-  uint32_t vnode = ByteReader(record_key).U16() * count / kSlots;
-  if (vnode >= count || HasVnode(vnodes, vnode)) return {};
-  while (vnode < count && !HasVnode(vnodes, vnode)) ++vnode;
-  return PositionOf(CursorAt((vnode * kSlots + count - 1) / count));
+std::string FilterOf(std::string vnodes, uint32_t count, std::string_view pattern) {
+  if (pattern == "*" || pattern.size() > kSentPatternBytesMax) return vnodes;
+  vnodes.resize(BytesOfVnodes(count), '\xff');
+  return vnodes.append(pattern);
 }
+
+// For ScanRequest::skip_to: the keys of some slots, as far as they are of some vnodes.
+struct SkipToSlots {
+  std::string operator()(std::string_view position) const {
+    const size_t at = ByteReader(position).U16();
+    if (position.size() < 2 || at >= kSlots) return {};
+    // Pages of collections come behind all keys of their slot.
+    const bool is_page = position.size() >= kRecordKeyPrefixBytes && IsPageKey(position) &&
+                         SplitRecordKey(position)->place == kPagePlace;
+    size_t slot = slots[at] && !is_page ? at : slots._Find_next(at);
+    // The slots are divided among the vnodes as a Topology does.
+    while (slot < kSlots && !HasVnode(vnodes, slot * vnode_count / kSlots))
+      slot = slots._Find_next(((slot * vnode_count / kSlots + 1) * kSlots - 1) / vnode_count);
+    return slot == at ? std::string() : PositionOf(CursorAt(slot));
+  }
+
+  SlotSet slots;
+  std::string vnodes;
+  uint32_t vnode_count = 0;
+};
 
 bool IsOfDb(std::string_view record_key, uint8_t db) {
   return db == ScanAsk::kEveryDb ? FlaggedDbOf(record_key) < kDatabases
@@ -140,9 +162,10 @@ Dot NewestDotOf(const Record& record) {
 
 }  // namespace
 
-void Keyspace::Copies::Add(Record stored) {
+void Keyspace::Copies::Add(Record&& stored) {
   if (count++ > 0 && NewestDotOf(stored) != NewestDotOf(merged)) differ = true;
-  merged = merged.empty() ? std::move(stored) : Merge(merged, stored);
+  if (!merged.empty()) stored = Merge(merged, stored);
+  merged = std::move(stored);
 }
 
 bool Keyspace::ReadArguments(const Request& request, Job* job) {
@@ -178,10 +201,10 @@ bool Keyspace::ReadArguments(const Request& request, Job* job) {
     job->cluster_face = false;  // whoever holds it
   } else if (name == "keys") {
     options.pattern = request.args[1];
+    options.count = kPageEntries / 2;
   } else {
     job->what = Job::What::kRandom;
     options.cursor = random_.Below(CursorAt(kSlots));
-    options.count = kSample;
   }
   job->from = PositionOf(options.cursor % CursorAt(kSlots));
   job->pattern = std::string(options.pattern);
@@ -189,6 +212,7 @@ bool Keyspace::ReadArguments(const Request& request, Job* job) {
   // Twice what is wanted, because some entries may be deleted, or of other databases.
   job->page_entries = 2 * static_cast<uint32_t>(std::clamp<int64_t>(
                               options.count, kPageEntriesMin / 2, kPageEntriesMax / 2));
+  if (job->what == Job::What::kRandom) job->page_entries = kSample;
   return true;
 }
 
@@ -200,7 +224,9 @@ bool Keyspace::PickLeasedRange(Job& job, const Turn& turn) const {
   const uint32_t replicas = turn.view->replicas();
   if (job.level.IsLocal() || job.level.Of(replicas) != replicas / 2 + 1) return false;
   if (job.lists_doubtful) return false;  // One copy may have an uncommitted delete.
-  const uint32_t end_max = std::min(vnodes, first + kLeasedVnodesPerEntry * job.page_entries);
+  const uint32_t end_max = job.vnodes_min > 1
+                               ? vnodes
+                               : std::min(vnodes, first + kLeasedVnodesPerEntry * job.page_entries);
   std::string bits;
   uint32_t end = first;
   for (; end < end_max; ++end) {
@@ -224,7 +250,7 @@ bool Keyspace::PickRange(Job& job, const Turn& turn) {
   const uint32_t vnodes = view.topology().vnode_count();
   const auto end_of = [&](uint32_t vnode) { return EndOfVnode(view.topology(), vnode); };
   const auto ours = [&](uint32_t vnode) { return job.Includes(vnode, view); };
-  uint32_t vnode = view.topology().VnodeOf(static_cast<uint16_t>(CursorOf(job.from) >> 32));
+  uint32_t vnode = view.topology().VnodeOf(static_cast<uint16_t>(SlotAt(job.from)));
   for (; vnode < vnodes && !ours(vnode); ++vnode) job.from = end_of(vnode);
   if (vnode == vnodes) return true;  // nothing is left
   const ReplicaSet& replicas = ReplicasToScan(view, vnode, job.is_local);
@@ -234,6 +260,11 @@ bool Keyspace::PickRange(Job& job, const Turn& turn) {
   job.need = need_of(replicas);
   PeerList asked = PickReplicas(replicas, job.need, view);
   if (asked.size() < job.need) return false;
+  if (view.is_alone()) {
+    job.vnodes = {{asked.front(), ""}};
+    job.until = job.end;
+    return true;
+  }
   for (uint32_t count = 0; vnode < vnodes; ++vnode) {
     if (!ours(vnode)) continue;
     const ReplicaSet& its = ReplicasToScan(view, vnode, job.is_local);
@@ -270,14 +301,16 @@ void Keyspace::Scan(Job& job, const Turn& turn) {
   job.known = job.until;
   ScanAsk ask{0, job.db, job.from, job.until, job.page_entries};
   // A second page costs little here, so the first has hardly more entries than keys are wanted.
-  if (job.is_leased && job.what == Job::What::kScan && job.looked_at == 0 && job.pattern == "*")
+  const bool is_own = job.is_leased || turn.view->is_alone();
+  if (is_own && job.what == Job::What::kScan && job.looked_at == 0 && job.pattern == "*")
     ask.entries_max = std::min(ask.entries_max, job.keys_max + job.keys_max / 16 + 2);
   Round<ScanTell> round;
   for (const auto& [peer, vnodes] : job.vnodes) round.terms.peers.insert(peer);
-  round.question = [&job, ask = std::move(ask)](Peer peer, uint64_t id) {
+  round.question = [&job, ask = std::move(ask), count = turn.topology().vnode_count()](
+                       Peer peer, uint64_t id) {
     ScanAsk its = ask;
     its.id = id;
-    its.vnodes = job.vnodes[peer];
+    its.filter = FilterOf(job.vnodes[peer], count, job.pattern);
     return its;
   };
   Step(job, std::move(round), &Keyspace::OnPages, turn);
@@ -291,30 +324,55 @@ void Keyspace::OnScanAsk(LinkId link, ScanAsk ask, const Turn& turn) {
   const uint64_t in_flight_from = turn.view->has_single_copies()
                                       ? UINT64_MAX
                                       : deps_.clock.decided(deps_.store.durable()).below;
-  // Collect the groups first, so that one that is applied meanwhile is in this list or the page.
-  std::vector<UndecidedGroup> undecided;
+  AskedPage asked{link, std::move(ask), {}, in_flight_from};
+  const ScanAsk& page = asked.ask;
+  const uint32_t vnodes = turn.topology().vnode_count();
+  SkipToSlots skip_to{SlotsToRead(&asked, turn), page.filter, vnodes};
+  std::string pattern = page.filter.substr(std::min(page.filter.size(), BytesOfVnodes(vnodes)));
+  // A damaged key is taken, so that the store reports it.
+  auto takes = [db = page.db, pattern = std::move(pattern)](std::string_view key) {
+    if (key.size() < kRecordKeyPrefixBytes) return true;
+    if (!IsOfDb(key, db)) return !IsFlaggedDb(FlaggedDbOf(key));
+    return pattern.empty() || GlobMatch(pattern, key.substr(kRecordKeyPrefixBytes));
+  };
+  // The sequence covers the writes that have emptied the other slots.
+  Outbox::Scan scan{.after = deps_.store.last_sequence(),
+                    .from = std::max(page.from, skip_to(page.from)),
+                    .until = page.until,
+                    .entries_max = page.entries_max,
+                    .takes = std::move(takes)};
+  scan.skip_to = std::move(skip_to);
+  auto on_page = [this, asked = std::move(asked)](Page&& read, const Turn& then) {
+    OnScanned(asked, std::move(read), then);
+  };
+  deps_.waits.UntilScanned(std::move(scan), std::move(on_page), turn);
+}
+
+// Those with live keys of the database, and those with tombstones, which may hide the keys of other
+// replicas. It also collects the undecided groups, so that one that is applied before the page is
+// read is in their list or in the page.
+SlotSet Keyspace::SlotsToRead(AskedPage* asked, const Turn& turn) {
+  const ScanAsk& ask = asked->ask;
+  const bool is_only_copy = turn.view->is_alone() && asked->link == kOwnLink;
+  SlotSet slots, without_dead;
   absl::flat_hash_set<const Guarded*> seen;
   for (uint32_t i = 0; i < deps_.stripes.size(); ++i) {
     Stripe& stripe = deps_.stripes[i];
     std::lock_guard lock(stripe.mutex());
-    stripe.undecided().ForRange(ask.from, ask.until, [&](const std::string&, const auto& groups) {
-      for (const UndecidedGroup& group : groups) {
-        if (seen.insert(group.get()).second) undecided.push_back(group);
-      }
-    });
+    for (uint8_t db = 0; db < kDatabases; ++db) {
+      if (db == ask.db || ask.db == ScanAsk::kEveryDb) stripe.key_counts().AddOccupied(db, &slots);
+    }
+    if (!is_only_copy) without_dead |= stripe.digests().WithoutDead();
+    stripe.undecided().ForRange(ask.from, ask.until,
+                                [&](const std::string& key, const auto& groups) {
+                                  slots.set(SlotAt(key));
+                                  for (const UndecidedGroup& group : groups) {
+                                    if (seen.insert(group.get()).second)
+                                      asked->undecided.push_back(group);
+                                  }
+                                });
   }
-  Outbox::Scan scan{.after = deps_.store.last_sequence(),
-                    .from = ask.from,
-                    .until = ask.until,
-                    .entries_max = ask.entries_max};
-  if (!ask.vnodes.empty()) {
-    scan.skip_to = [vnodes = ask.vnodes, count = turn.topology().vnode_count()](
-                       std::string_view key) { return NextOfVnodes(vnodes, count, key); };
-  }
-  auto on_page = [this,
-                  asked = AskedPage{link, std::move(ask), std::move(undecided), in_flight_from}](
-                     Page&& read, const Turn& then) { OnScanned(asked, std::move(read), then); };
-  deps_.waits.UntilScanned(std::move(scan), std::move(on_page), turn);
+  return is_only_copy ? slots : slots | ~without_dead;
 }
 
 // A prepared delete counts only if it is committed. Its commit record tells that without waiting
@@ -365,25 +423,22 @@ Keyspace::PendingPage Keyspace::PageOf(const AskedPage& asked, Page read, const 
     // Pages end between two places, because that is what a cursor can say; a place with a page's
     // worth of keys is cut.
     page.next = PlaceOf(read.next);
-    if (!read.empty() && page.next <= read.front().key) page.next = read.next;
-    // Pages of collections come behind all keys of their slot.
-    const auto next = SplitRecordKey(read.next);
-    if (next.has_value() && next->place == kPagePlace && IsPageDb(next->db))
-      page.next = std::min(PositionOf(CursorAt(next->slot + 1u)), ask.until);
+    if (page.next <= (read.empty() ? ask.from : read.front().key)) page.next = read.next;
   }
   const std::string& until = page.next.empty() ? ask.until : page.next;
   page.items.reserve(read.size());
   std::vector<ScanTell::Item> in_flight;
   for (Entry& entry : read) {
     if (entry.key >= until) break;
-    if (!IsOfDb(entry.key, ask.db)) continue;
-    Record record = HeaderOfEntry(entry).outline();
+    ScanTell::Item& item = page.items.emplace_back();
+    item.record = HeaderOfEntry(entry).outline();
+    item.key = std::move(entry.key);
+    DropValues(&item.record);
     // A primary logs its write before that is committed, and may undo it. So it is no copy yet.
-    const Dot dot = NewestDotOf(record);
+    const Dot dot = NewestDotOf(item.record);
     if (dot.actor == deps_.clock.actor() && dot.time >= asked.in_flight_from &&
         !deps_.clock.IsDecided(dot, deps_.store.durable()))
-      in_flight.push_back({entry.key, {}});
-    page.items.push_back(ItemOfPage(std::move(entry.key), std::move(record)));
+      in_flight.push_back({item.key, {}});
   }
   pending.stored = page.items.size();
   std::ranges::move(in_flight, std::back_inserter(page.items));
@@ -397,7 +452,8 @@ Keyspace::PendingPage Keyspace::PageOf(const AskedPage& asked, Page read, const 
                                       NewestLive(record, turn.expiry_ms()) == nullptr &&
                                       !Sabotaged(deps_.settings.rules.scan_outcomes);
       auto& items = is_prepared_delete ? pending.prepared_deletes[group->decision] : page.items;
-      items.push_back(ItemOfPage(item.key, std::move(record)));
+      DropValues(&record);
+      items.push_back({item.key, std::move(record)});
     }
   }
   return pending;
@@ -438,11 +494,14 @@ void Keyspace::OnPages(Job& job, std::map<Peer, ScanTell>&& pages, const Turn& t
 }
 
 // Whether the scan lists a key with this record, if its name matches.
-bool Keyspace::IsListed(const Job& job, std::string_view key, Record record,
+bool Keyspace::IsListed(const Job& job, std::string_view key, const Record& record,
                         const Turn& turn) const {
-  const Record rest = DropUpTo(std::move(record), deps_.flushes.flushed(DbOf(key)));
-  const Version* newest = NewestLive(rest, turn.expiry_ms());
-  return newest != nullptr && TypeFits(newest->kind, job.type);
+  const auto is_listed = [&](const Record& rest) {
+    const Version* newest = NewestLive(rest, turn.expiry_ms());
+    return newest != nullptr && TypeFits(newest->kind, job.type);
+  };
+  const uint64_t flushed = deps_.flushes.flushed(DbOf(key));
+  return flushed == 0 ? is_listed(record) : is_listed(DropUpTo(record, flushed));
 }
 
 // Of the newest stored version, by the rules of quorum reads and lease reads.
@@ -508,7 +567,22 @@ void Keyspace::ReadKey(const Job& job, const std::string& key, const Turn& turn)
   deps_.reader.Read(std::move(read), turn);
 }
 
+// Keys with one hash tag lie together, so a draw that comes from another slot would reach only the
+// first few of them.
+bool Keyspace::DrawsAgainInSlot(Job& job) {
+  const uint64_t slot = SlotAt(job.known);
+  if (job.has_entered_slot || job.items.empty() || slot == SlotAt(job.from) ||
+      slot != SlotAt(job.items.begin()->first))
+    return false;
+  job.has_entered_slot = true;
+  job.wrapped = false;
+  job.from = PositionOf(CursorAt(slot) + random_.Below(CursorAt(1)));
+  return true;
+}
+
 void Keyspace::GoOnWithScan(Job& job, const Turn& turn) {
+  const bool random = job.what == Job::What::kRandom;
+  if (random && job.known != job.until && DrawsAgainInSlot(job)) return Next(job, turn);
   const uint32_t first = VnodeAt(turn.topology(), job.from);
   const uint32_t passed = VnodeAt(turn.topology(), job.known) - first;
   if (job.is_continued && job.need > 1 &&
@@ -527,9 +601,11 @@ void Keyspace::GoOnWithScan(Job& job, const Turn& turn) {
              !Sabotaged(deps_.settings.rules.widen_scans)) {
     job.vnodes_min = std::min(2 * job.vnodes_min, kWidenedVnodesMax);
   }
-  job.page_entries = std::max(job.page_entries, std::min(2 * job.page_entries, kPageEntries));
+  const bool may_grow_long = job.known != job.until && 2 * job.items.size() <= kPageEntries;
+  job.page_entries =
+      std::max(job.page_entries,
+               std::min(2 * job.page_entries, may_grow_long ? kPageEntriesMax : kPageEntries));
   job.from = TakeKeys(job, turn);
-  const bool random = job.what == Job::What::kRandom;
   if (!random && job.key_bytes > job.reply_bytes_max) {
     job.Reply().Error(kReplyTooLarge);
     return Finish(job, turn);
@@ -551,13 +627,12 @@ void Keyspace::GoOnWithScan(Job& job, const Turn& turn) {
 // from. It stops at an earlier place once it has enough keys.
 std::string Keyspace::TakeKeys(Job& job, const Turn& turn) {
   std::string_view last = job.from;
-  for (auto& [key, copies] : job.items) {
+  for (const auto& [key, copies] : job.items) {
     if (key >= job.known) break;
     if (job.keys.size() >= job.keys_max && PlaceOf(key) != PlaceOf(last)) return PlaceOf(key);
     last = key;
     const std::string_view name = std::string_view(key).substr(kRecordKeyPrefixBytes);
-    if (!IsListed(job, key, std::move(copies.merged), turn) || !GlobMatch(job.pattern, name))
-      continue;
+    if (!IsListed(job, key, copies.merged, turn) || !GlobMatch(job.pattern, name)) continue;
     std::string& listed = job.keys.emplace_back(name);
     if (job.db == ScanAsk::kEveryDb) listed.insert(0, 1, static_cast<char>(DbOf(key)));
     job.key_bytes += listed.size() + kBulkOverheadBytes;

@@ -17,6 +17,7 @@ Page ReadPage(Store& store, const Outbox::Scan& scan) {
   request.entries_max = scan.entries_max;
   request.bytes_max = scan.bytes_max;
   request.skip_to = scan.skip_to;
+  request.takes = scan.takes;
   request.omits_bodies = !scan.wants_bodies;
   Page page = store.Scan(request);
   if (!scan.expiry) {

@@ -104,8 +104,16 @@ std::vector<Counts::Number> Stripes::CountKeys(const Topology& topology,
   locks.reserve(size_);
   for (auto& stripe : stripes_) {
     locks.emplace_back(stripe->mutex());
-    for (const auto& [where, number] : stripe->counts().all()) {
-      if (wanted[topology.VnodeOf(where.first)]) totals[where.second].AddSlot(number);
+    for (const auto& [where, total] : stripe->key_counts().by_run()) {
+      const auto [first, db] = where;
+      const auto last = static_cast<uint16_t>(first + KeyCounts::kRunSlots - 1);
+      if (topology.VnodeOf(first) == topology.VnodeOf(last)) {
+        if (wanted[topology.VnodeOf(first)]) totals[db].AddTotal(total);
+        continue;
+      }
+      for (uint16_t slot = first; slot <= last; ++slot) {
+        if (wanted[topology.VnodeOf(slot)]) totals[db].AddSlot(stripe->counts().Of(slot, db));
+      }
     }
     const Counts uncommitted = stripe->UncommittedCounts();
     for (const auto& [where, added] : uncommitted.all()) {

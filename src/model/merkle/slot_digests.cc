@@ -48,8 +48,11 @@ void SlotDigests::AddGathered() {
   for (const Change& change : gathered_) {
     Run* run = runs_[change.slot / kRunSlots].get();
     if (run == nullptr) continue;
-    run->sums[change.slot % kRunSlots] += change.hash;
-    run->dead[change.slot % kRunSlots] += change.dead;
+    const size_t at = change.slot % kRunSlots;
+    run->sums[at] += change.hash;
+    run->dead[at] += change.dead;
+    if (change.dead != 0)
+      without_dead_[change.slot] = IsKnown(run->states[at]) && run->dead[at] == 0;
   }
   gathered_.clear();
 }
@@ -74,8 +77,9 @@ std::optional<std::vector<uint64_t>> SlotDigests::Of(uint16_t first, uint16_t la
   return sums;
 }
 
-bool SlotDigests::MayHaveDead(uint16_t slot) {
-  return !Of(slot).has_value() || runs_[slot / kRunSlots]->dead[slot % kRunSlots] != 0;
+const std::bitset<SlotDigests::kSlots>& SlotDigests::WithoutDead() {
+  AddGathered();
+  return without_dead_;
 }
 
 uint64_t SlotDigests::CountDead() {
@@ -94,6 +98,7 @@ void SlotDigests::Restore(uint16_t slot, uint64_t digest, uint32_t dead) {
   RunOf(slot).sums[slot % kRunSlots] = digest;
   RunOf(slot).dead[slot % kRunSlots] = dead;
   RunOf(slot).states[slot % kRunSlots] = State::kCounted;
+  without_dead_[slot] = dead == 0;
 }
 
 uint64_t SlotDigests::BeginCount(uint16_t slot, bool verifies) {
@@ -143,6 +148,7 @@ std::optional<SlotDigests::Totals> SlotDigests::EndCount(uint64_t number, uint16
   run.states[at] = State::kCounted;
   run.sums[at] = totals.sum;
   run.dead[at] = totals.dead;
+  without_dead_[slot] = totals.dead == 0;
   return totals;
 }
 
@@ -150,11 +156,13 @@ void SlotDigests::Forget() {
   follows_ = false;
   gathered_.clear();
   runs_ = {};
+  without_dead_.reset();
   counting_ = 0;
   countings_.clear();
 }
 
 void SlotDigests::Forget(uint16_t slot) {
+  without_dead_[slot] = false;
   State& state = RunOf(slot).states[slot % kRunSlots];
   if (!HasCount(std::exchange(state, State::kUnknown))) return;
   --counting_;

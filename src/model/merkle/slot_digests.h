@@ -15,6 +15,7 @@
 #define KINDRED_MERKLE_SLOT_DIGESTS_H_
 
 #include <array>
+#include <bitset>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -32,6 +33,8 @@ namespace kindred {
 
 class SlotDigests {
  public:
+  static constexpr size_t kSlots = 16384;
+
   struct Item {
     uint64_t hash = 0;  // of a record; 0: there is none
     bool is_live = false;
@@ -65,8 +68,9 @@ class SlotDigests {
   std::optional<std::vector<uint64_t>> Of(uint16_t first, uint16_t last);
   // One that was counted in an earlier life (store/stored_digests.h), or is known to be empty.
   void Restore(uint16_t slot, uint64_t digest, uint32_t dead = 0);
-  // False: it has been counted, and holds nothing dead.
-  bool MayHaveDead(uint16_t slot);
+  // The slots that have been counted, and hold nothing dead.
+  const std::bitset<kSlots>& WithoutDead();
+  bool MayHaveDead(uint16_t slot) { return !WithoutDead()[slot]; }
   // The dead records of all slots. Those that have never been counted may have more.
   uint64_t CountDead();
 
@@ -88,7 +92,6 @@ class SlotDigests {
   void ForgetDead();
 
  private:
-  static constexpr size_t kSlots = 16384;
   static constexpr size_t kRunSlots = 16;  // most often a vnode
   enum class State : uint8_t { kUnknown, kCounting, kCounted, kVerifying };
   static bool IsKnown(State state) { return state >= State::kCounted; }
@@ -120,6 +123,7 @@ class SlotDigests {
   bool follows_ = false;
   std::vector<Change> gathered_;  // to the sums
   std::array<std::unique_ptr<Run>, kSlots / kRunSlots> runs_;
+  std::bitset<kSlots> without_dead_;
   size_t counting_ = 0;                     // slots
   std::map<uint16_t, Counting> countings_;  // but for those that have nothing to keep
   uint64_t last_count_ = 0;

@@ -25,7 +25,9 @@ struct ScanAsk {
   std::string until;  // exclusive
   uint32_t entries_max = 0;
   // Extension: a bit for each vnode, the lowest first. The others may be left out. Empty: all.
-  std::string vnodes = {};
+  // The bytes after the last vnode's, if any, are a pattern. Names that do not match it may be left
+  // out, too. Release 0.4.0 ignores these bytes.
+  std::string filter = {};
 };
 struct ScanTell {
   uint64_t id = 0;

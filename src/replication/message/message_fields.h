@@ -296,8 +296,8 @@ void Extension(auto& io, Is<Forwarded> auto& forwarded) {
   io.Flag("recorded", forwarded.is_recorded);
 }
 
-inline bool HasExtension(const ScanAsk& ask) { return !ask.vnodes.empty(); }
-void Extension(auto& io, Is<ScanAsk> auto& ask) { io.Blob("vnodes", ask.vnodes); }
+inline bool HasExtension(const ScanAsk& ask) { return !ask.filter.empty(); }
+void Extension(auto& io, Is<ScanAsk> auto& ask) { io.Blob("vnodes", ask.filter); }
 
 inline bool HasExtension(const ScanTell& tell) { return tell.undecided != 0; }
 void Extension(auto& io, Is<ScanTell> auto& tell) { io.Number("undecided", tell.undecided); }

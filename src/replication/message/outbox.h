@@ -95,6 +95,7 @@ struct Outbox {
     std::function<std::string(std::string_view key)> skip_to = {};  // see ScanRequest
     bool omits_records = false;                                     // of `expiry`
     bool wants_bodies = false;  // else large records come as their headers (store/header.h)
+    std::function<bool(std::string_view key)> takes = {};  // see ScanRequest
   };
 
   struct Task {  // takes long: runs on a thread of its own, and comes back as OnComputed

@@ -205,7 +205,7 @@ void Stripe::AddTo(Batch* batch, CachedRecord& entry, const Record& after, const
   const auto parts = SplitRecordKey(key);
   CHECK(parts.has_value());
   const Counts::Number was = NumberOf(before), is = NumberOf(after);
-  if (was != is) counts_.Fetch(parts->slot, parts->db);
+  if (was != is) counts().Fetch(parts->slot, parts->db);
   CHECK(!KeepsOutline(entry, after) || Excused(splitting_.store_no_outlines));
   LogWhole(key, batch);
   if (after.empty() || (is_alone_ && IsDead(after))) {
@@ -633,7 +633,7 @@ uint64_t Stripe::Flush(uint8_t db, uint64_t time) {
   flushed_[db] = time;
   digests_.Forget();  // the store does with the watermark
   Batch batch;
-  for (const auto& [where, number] : counts_.all()) {
+  for (const auto& [where, number] : counts().all()) {
     if (where.second == db) batch.counts.push_back({where.first, db, 0, 0, true});
   }
   kept_.Flush(db);
@@ -708,9 +708,9 @@ bool Stripe::EndCount(uint64_t number, uint16_t slot) {
   Batch batch;
   if (!is_alone_)
     batch.digests.push_back({totals->sum, totals->dead, slot, DigestChange::What::kSet});
-  const bool may_have_keys = !totals->live.empty() || counts_.MayHave(slot);
+  const bool may_have_keys = !totals->live.empty() || counts().MayHave(slot);
   for (uint8_t db = 0; may_have_keys && db < kDatabases; ++db) {
-    if (by_db[db] == counts_.Of(slot, db)) continue;
+    if (by_db[db] == counts().Of(slot, db)) continue;
     batch.counts.push_back(CountChangeOf(slot, db, by_db[db]));
     batch.counts.back().reset = true;
     counts_.Apply(batch.counts.back());

@@ -26,6 +26,7 @@
 #include "absl/functional/function_ref.h"
 #include "base/mutex.h"
 #include "base/rule.h"
+#include "cache/key_counts.h"
 #include "cache/record_cache.h"
 #include "causal/record.h"
 #include "merkle/slot_digests.h"
@@ -252,7 +253,8 @@ class Stripe {
   bool EndCount(uint64_t number, uint16_t slot);
 
   // Those of the store, which has a primary's own copies before they are committed.
-  const Counts& counts() const { return counts_; }
+  const Counts& counts() const { return counts_.by_slot(); }
+  const KeyCounts& key_counts() const { return counts_; }
   // What these copies add to counts(). Clients are told the numbers without it.
   Counts UncommittedCounts() const;
   void RestoreCounts(const CountChange& change) { counts_.Apply(change); }
@@ -339,7 +341,7 @@ class Stripe {
   uint64_t groups_sequence_ = 0;
   uint64_t kept_sequence_ = 0;                      // of the last batch that has logged a group
   std::array<uint64_t, kDatabases + 1> flushed_{};  // the own one's stays 0
-  Counts counts_;
+  KeyCounts counts_;
   Batch to_log_;
   std::vector<CachedRecord*> logging_;  // the entries of that
   // Those whose `logged` may count otherwise than their record. It keeps them in place.

@@ -1,9 +1,12 @@
 #include "disk/page_reader.h"
 
+#include <algorithm>
 #include <chrono>
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
+#include <utility>
 
 #include "base/bytes.h"
 #include "disk/rocks_status.h"
@@ -13,18 +16,17 @@
 namespace kindred {
 namespace {
 
-constexpr uint32_t kSlotsAtOnce = 64;  // an iterator costs little beside what lies there
+// After so many deleted keys, a request that skips is asked. Stopping costs a seek.
+constexpr uint64_t kDeletedBeforeSkip = 64;
 constexpr std::chrono::milliseconds kLongEnough{20};
 
 rocksdb::Slice KeySlice(std::string_view bytes) { return {bytes.data(), bytes.size()}; }
 
-// False if `key` is empty. A seek costs as much as several steps.
-bool SkipTo(const std::string& key, rocksdb::Iterator& it) {
+// A seek costs as much as several steps.
+void SkipTo(const std::string& key, rocksdb::Iterator& it) {
   constexpr int kStepsBeforeSeek = 4;
-  if (key.empty()) return false;
   for (int steps = 0; it.Valid() && it.key().compare(key) < 0; ++steps)
     steps < kStepsBeforeSeek ? it.Next() : it.Seek(key);
-  return true;
 }
 
 // Comparisons and the reaper read neighbouring slots one by one, and these share their blocks.
@@ -35,12 +37,7 @@ bool HasFewSlots(const ScanRequest& request) {
           ByteReader(request.until).U16() - ByteReader(request.from).U16() <= kFewSlots);
 }
 
-// Where some slots behind that of `from` begin.
-std::string SomeSlotsBehind(const std::string& from) {
-  const uint32_t slot = from.size() < 2 ? 0 : ByteReader(from).U16();
-  if (slot + kSlotsAtOnce > UINT16_MAX) return {};
-  return RecordKeyOf({static_cast<uint16_t>(slot + kSlotsAtOnce), 0, 0, {}});
-}
+uint16_t SlotOfKey(std::string_view key) { return key.size() < 2 ? 0 : ByteReader(key).U16(); }
 
 }  // namespace
 
@@ -61,47 +58,64 @@ rocksdb::Status PageReader::Read(Page* page, const rocksdb::Snapshot* snapshot,
 }
 
 rocksdb::Status PageReader::ReadEntries(Page* page) {
-  rocksdb::Status status = ReadRange(request_.from, request_.until,
-                                     request_.column == Column::kRecords ? skipped_max_ : 0, page);
-  if (!status.IsIncomplete()) return status;
-  std::string from = page->empty() ? request_.from : page->back().key + '\0';
-  const auto begun = std::chrono::steady_clock::now();
-  while (true) {
-    std::string until = SomeSlotsBehind(from);
-    const bool is_last = until.empty() || (!request_.until.empty() && until >= request_.until);
-    if (is_last) until = request_.until;
-    status = ReadRange(from, until, 0, page);
-    if (!status.ok() || is_last || !page->next.empty()) return status;
-    from = std::move(until);
-    if (std::chrono::steady_clock::now() - begun < kLongEnough) continue;
-    page->next = std::move(from);
-    return status;
-  }
-}
-
-rocksdb::Status PageReader::ReadRange(const std::string& from, const std::string& until,
-                                      uint64_t skipped_max, Page* page) {
   rocksdb::ReadOptions options;
   options.snapshot = snapshot_;
   options.total_order_seek = true;
   options.fill_cache = HasFewSlots(request_);
-  options.max_skippable_internal_keys = skipped_max;
-  const rocksdb::Slice end = KeySlice(until);
-  if (!until.empty()) options.iterate_upper_bound = &end;
+  if (request_.column == Column::kRecords) {
+    options.max_skippable_internal_keys =
+        request_.skip_to == nullptr ? skipped_max_ : kDeletedBeforeSkip;
+  }
+  const rocksdb::Slice end = KeySlice(request_.until);
+  if (!end.empty()) options.iterate_upper_bound = &end;
   const std::unique_ptr<rocksdb::Iterator> it(db_.NewIterator(options, column_));
-  for (it->Seek(KeySlice(from)); it->Valid();) {
-    if (request_.skip_to != nullptr && SkipTo(request_.skip_to(it->key().ToStringView()), *it))
-      continue;
-    if (page->size() >= request_.entries_max || bytes_ > request_.bytes_max) {
-      page->next = it->key().ToString();
+  const auto late = std::chrono::steady_clock::now() + kLongEnough;
+  last_slot_ = SlotOfKey(request_.from);
+  for (std::string from = request_.from; end.empty() || from < request_.until;) {
+    if (SlotOfKey(from) > last_slot_ && std::chrono::steady_clock::now() >= late) {
+      page->next = RecordKeyOf({SlotOfKey(from), 0, 0, {}});
       break;
     }
-    page->push_back({it->key().ToString(), it->value().ToString()});
-    if (rocksdb::Status status = AddBody(page); !status.ok()) return status;
-    bytes_ += page->back().key.size() + page->back().value.size();
-    it->Next();
+    rocksdb::Status status = ReadFrom(&from, *it, page);
+    if (!status.IsIncomplete()) return status;
+    std::string deleted;
+    status = it->GetProperty("rocksdb.iterator.internal-key", &deleted);
+    if (!status.ok()) return status;
+    if (!page->empty()) from = std::max(from, page->back().key + '\0');
+    from = std::max({from, TargetOf(deleted), deleted});
   }
-  return it->status();
+  return {};
+}
+
+// Incomplete: the iterator has stopped among deleted keys. Nothing before `*from` is wanted then.
+rocksdb::Status PageReader::ReadFrom(std::string* from, rocksdb::Iterator& it, Page* page) {
+  for (it.Seek(*from); it.Valid();) {
+    const std::string_view key = it.key().ToStringView();
+    if (std::string target = TargetOf(key); !target.empty()) {
+      *from = std::move(target);
+      SkipTo(*from, it);
+      continue;
+    }
+    if (entries_ >= request_.entries_max || bytes_ > request_.bytes_max) {
+      page->next = key;
+      break;
+    }
+    ++entries_;
+    last_slot_ = SlotOfKey(key);
+    if (request_.takes == nullptr || request_.takes(key)) {
+      page->push_back({std::string(key), it.value().ToString()});
+      if (rocksdb::Status status = AddBody(page); !status.ok()) return status;
+      bytes_ += key.size() + page->back().value.size();
+    } else {
+      bytes_ += key.size() + it.value().size();
+    }
+    it.Next();
+  }
+  return it.status();
+}
+
+std::string PageReader::TargetOf(std::string_view key) const {
+  return request_.skip_to == nullptr ? std::string() : request_.skip_to(key);
 }
 
 // Of the last entry. Those of the value log are read together, at the end. An iterator reads the

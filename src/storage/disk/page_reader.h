@@ -1,6 +1,7 @@
 // Reads a page of a column. RocksDB's iterators pass over what is deleted one by one, and where
-// millions of keys have just gone that takes seconds: so then the records are read some slots at a
-// time, and the page ends when it has taken long enough.
+// millions of keys have just gone that takes seconds. So an iterator of the records is stopped
+// after many deleted keys. It goes on where the request skips to, or the page ends if it has taken
+// long.
 #ifndef KINDRED_DISK_PAGE_READER_H_
 #define KINDRED_DISK_PAGE_READER_H_
 
@@ -10,6 +11,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -37,10 +39,10 @@ class PageReader {
 
  private:
   rocksdb::Status ReadEntries(Page* page);
-  // Adds what lies in the range; `skipped_max` 0: all of it.
-  rocksdb::Status ReadRange(const std::string& from, const std::string& until, uint64_t skipped_max,
-                            Page* page);
+  rocksdb::Status ReadFrom(std::string* from, rocksdb::Iterator& it, Page* page);
   rocksdb::Status AddBody(Page* page);
+  // Empty: `key` is to be read.
+  std::string TargetOf(std::string_view key) const;
 
   rocksdb::DB& db_;
   rocksdb::ColumnFamilyHandle* const column_;
@@ -50,7 +52,8 @@ class PageReader {
   const Bodies* bodies_ = nullptr;
   std::unique_ptr<rocksdb::Iterator> old_bodies_;
   std::vector<std::pair<size_t, Locator>> logged_;  // by their places in the page
-  size_t bytes_ = 0;
+  size_t entries_ = 0, bytes_ = 0;                  // that were read, taken or not
+  uint16_t last_slot_ = 0;                          // of those
 };
 
 }  // namespace kindred

@@ -116,13 +116,17 @@ void MemoryStore::ReadColumn(Column column, ReadSnapshot read) {
 Page MemoryStore::ScanColumns(const Columns& columns, const ScanRequest& request) {
   const auto& entries = columns[static_cast<size_t>(request.column)];
   Page page;
-  size_t bytes = 0;
+  size_t read = 0, bytes = 0;
   for (auto it = entries.lower_bound(request.from); it != entries.end(); ++it) {
     if (!request.until.empty() && it->first >= request.until) break;
     if (request.skip_to != nullptr && !request.skip_to(it->first).empty()) continue;
-    if (page.size() >= request.entries_max || bytes > request.bytes_max) {
+    if (read++ >= request.entries_max || bytes > request.bytes_max) {
       page.next = it->first;
       break;
+    }
+    if (request.takes != nullptr && !request.takes(it->first)) {
+      bytes += it->first.size() + it->second.size();
+      continue;
     }
     page.push_back({it->first, it->second});
     if (request.column == Column::kRecords && !request.omits_bodies)

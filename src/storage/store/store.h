@@ -37,10 +37,12 @@ struct ScanRequest {
   std::string until;  // exclusive; empty: to the end of the column
   size_t entries_max = 1000;
   size_t bytes_max = 1 << 20;  // stops after the entry that passes it
-  // If set, it is asked about each key that is met. It returns a later key to skip to, or nothing
-  // if this one is wanted.
+  // If set, it is asked about each key that is met, and about some deleted ones. It returns a later
+  // key to skip to, or nothing if this one is to be read.
   std::function<std::string(std::string_view key)> skip_to = {};
   bool omits_bodies = false;  // of kRecords; see store/header.h
+  // If set, the page has only the entries that it takes. The others count for both limits, too.
+  std::function<bool(std::string_view key)> takes = {};
 };
 
 // What was read of it.

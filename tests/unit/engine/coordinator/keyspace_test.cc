@@ -2,18 +2,39 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <map>
 #include <set>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/hash.h"
+#include "loop/read_page.h"
 #include "store/keys.h"
 #include "tests/fixtures/node_fixture.h"
+#include "topology/planner.h"
 #include "topology/slot.h"
 
 namespace kindred {
 namespace {
+
+// What scans have the store do.
+struct Work {
+  void Add(Store& store, const Outbox& out) {
+    for (Outbox::Scan scan : out.scans) {
+      scan.takes = [this, takes = scan.takes](std::string_view key) {
+        ++read;
+        return takes(key);
+      };
+      taken += ReadPage(store, scan).size();
+      ++pages;
+    }
+  }
+
+  size_t pages = 0, read = 0, taken = 0;
+};
 
 class KeyspaceTest : public NodeFixture {
  protected:
@@ -34,6 +55,14 @@ class KeyspaceTest : public NodeFixture {
     Page page{reply.items.at(0).text, {}};
     for (const ReplyNode& key : reply.items.at(1).items) page.keys.push_back(key.text);
     return page;
+  }
+
+  Work WorkOf(const Words& words, uint8_t db = 0) {
+    std::string reply;
+    Submit(words, &reply, db);
+    Work work;
+    for (Outbox out; out.replies.empty(); work.Add(store_, out)) out = ServeDisk();
+    return work;
   }
 
   // A whole scan; how often it told each key.
@@ -206,6 +235,67 @@ TEST_F(KeyspaceTest, RandomKeyIsOneOfThem) {
   for (const std::string& key : drawn) EXPECT_TRUE(keys.contains(key)) << key;
 }
 
+TEST_F(KeyspaceTest, RandomKeyReachesAllKeysOfOneHashTag) {
+  const auto keys = Fill(200, 0, "{tag}");
+  std::set<std::string> drawn;
+  for (int i = 0; i < 2000; ++i) drawn.insert(Run({"RANDOMKEY"}).text);
+  EXPECT_GT(drawn.size(), 190u);
+  for (const std::string& key : drawn) EXPECT_TRUE(keys.contains(key)) << key;
+}
+
+TEST_F(KeyspaceTest, ShortCommandsReadLittleMoreThanTheyTell) {
+  Fill(3000);
+  const Work scan = WorkOf({"SCAN", "0"});
+  EXPECT_EQ(scan.pages, 1u);
+  EXPECT_LE(scan.read, 12u);
+  EXPECT_LE(WorkOf({"RANDOMKEY"}).read, 8u);
+}
+
+TEST_F(KeyspaceTest, ADatabaseOfOneKeyIsReadInOneSlot) {
+  Fill(3000);
+  Fill(3000, 1);
+  for (int i = 0; i < 3000; ++i) Run({"DEL", "key" + std::to_string(i)}, 1);
+  Set("one", 1);
+  for (const Words& words : {Words{"KEYS", "*"}, Words{"SCAN", "0"}, Words{"RANDOMKEY"}}) {
+    const Work work = WorkOf(words, 1);
+    EXPECT_LE(work.pages, 2u) << words[0];
+    EXPECT_LE(work.read, 4u) << words[0];
+    EXPECT_EQ(work.taken, 1u) << words[0];
+  }
+}
+
+TEST_F(KeyspaceTest, OnlyKeysThatMatchLeaveTheStore) {
+  Fill(5000);
+  const Work work = WorkOf({"KEYS", "key499?"});
+  EXPECT_EQ(work.taken, 10u);
+  EXPECT_LE(work.pages, 4u);
+  const std::string long_pattern = "key499?" + std::string(2000, '*');
+  EXPECT_EQ(Run({"KEYS", long_pattern}).items.size(), 10u);
+}
+
+TEST_F(KeyspaceTest, ThePagesOfACollectionAreNotRead) {
+  Words words = {"SADD", "large"};
+  for (int i = 0; i < 3000; ++i) words.push_back("a member of some length, " + std::to_string(i));
+  Run(words);
+  store_.Sync();
+  ASSERT_GT(store_.Scan({}).size(), 5u);
+  EXPECT_EQ(WorkOf({"KEYS", "*"}).read, 1u);
+}
+
+TEST_F(KeyspaceTest, KeysAreCountedByVnodeWhereverVnodesEnd) {
+  const auto keys = Fill(3000);
+  for (const uint32_t vnodes : {1, 7, 1000, 1024, 4096}) {
+    const Topology topology = PlanFirst(InfoAt(7001), 1, vnodes);
+    std::vector<uint32_t> even;
+    for (uint32_t vnode = 0; vnode < vnodes; vnode += 2) even.push_back(vnode);
+    const auto is_of_even = [&](const auto& key) {
+      return topology.VnodeOf(KeySlot(key.first)) % 2 == 0;
+    };
+    EXPECT_EQ(shared_->stripes().CountKeys(topology, even)[0].keys,
+              std::ranges::count_if(keys, is_of_even));
+  }
+}
+
 TEST_F(KeyspaceTest, DbSizeCountsLiveKeys) {
   EXPECT_EQ(DbSize(), 0);
   Fill(12);
@@ -294,8 +384,44 @@ class ClusterKeyspaceTest : public NodeFixture {
     return RecordKeyOf({KeySlot(key), Hash32(key), 0, key});
   }
 
+  // The keys of the page that this node sends to a peer.
+  std::vector<std::string> Told(uint8_t db, std::string filter = {}) {
+    Receive(1, ScanAsk{5, db, {}, RecordKeyOf({kSlots, 0, 0, {}}), 1000, std::move(filter)});
+    work_ = {};
+    work_.Add(store_, ServeDisk());
+    const Outbox out = ServeDisk();
+    std::vector<std::string> keys;
+    for (const ScanTell::Item& item : out.answers.at(0).message.Get<ScanTell>().items)
+      keys.push_back(item.key);
+    return keys;
+  }
+
   std::string reply_;
+  Work work_;
 };
+
+TEST_F(ClusterKeyspaceTest, AReplicaReadsOnlySlotsWithKeysOfTheDatabaseOrTombstones) {
+  shared_->stripes().KnowThatAllIsEmpty(shared_->cluster().view()->topology());
+  for (int i = 0; i < 100; ++i)
+    Receive(1, Replicate{0, KeyOf("key" + std::to_string(i)), Written("v", 5)});
+  EXPECT_TRUE(Told(1).empty());
+  EXPECT_EQ(work_.read, 0u);
+  Receive(1, Replicate{0, KeyOf("key7"), Written("", 6)});
+  EXPECT_EQ(std::ranges::count(Told(0), KeyOf("key7")), 1) << "another replica may have missed it";
+}
+
+TEST_F(ClusterKeyspaceTest, AReplicaSendsOnlyKeysOfTheVnodesAndThePattern) {
+  std::set<std::string> wanted;
+  for (int i = 0; i < 100; ++i) {
+    const std::string key = "key" + std::to_string(i);
+    Receive(1, Replicate{0, KeyOf(key), Written("v", 5)});
+    if (key.starts_with("key1") && KeySlot(key) / (kSlots / 8) % 2 == 0) wanted.insert(KeyOf(key));
+  }
+  ASSERT_FALSE(wanted.empty());
+  EXPECT_EQ(Told(0, "\x55key1*"), std::vector(wanted.begin(), wanted.end()));
+  Submit({"KEYS", "a*"}, &reply_);
+  EXPECT_EQ(Sent<ScanAsk>().at(0).second.filter, "\xff" + std::string("a*"));
+}
 
 TEST_F(ClusterKeyspaceTest, KeysAreThoseThatLiveByWhatAMajorityTells) {
   for (const std::string key : {"gone", "stays"}) {

@@ -93,6 +93,23 @@ TEST(SlotDigests, ARestoredSlotWithDeadRecordsIsCountedAnew) {
   EXPECT_EQ(digests.Of(kSlot + 1), 8u);
 }
 
+TEST(SlotDigests, ASlotIsWithoutDeadOnlyWhileThatIsKnown) {
+  SlotDigests digests;
+  digests.EndCount(digests.BeginCount(kSlot), kSlot);
+  digests.OnChange(kSlot + 1, "b", {7, false}, {7, true});
+  digests.OnChange(kSlot + 1, "b", {7, true}, {8, false});
+  EXPECT_EQ(digests.WithoutDead().count(), 1u) << "the other has not been counted";
+  digests.OnChange(kSlot, "a", {}, {7, false});
+  EXPECT_TRUE(digests.MayHaveDead(kSlot));
+  digests.OnChange(kSlot, "a", {7, false}, {});
+  EXPECT_FALSE(digests.MayHaveDead(kSlot));
+  digests.Forget(kSlot);
+  EXPECT_TRUE(digests.MayHaveDead(kSlot));
+  digests.Restore(kSlot, 0);
+  digests.Forget();
+  EXPECT_TRUE(digests.WithoutDead().none());
+}
+
 TEST(SlotDigests, WhoForgetsTheDeadKnowsTheOtherSlots) {
   SlotDigests digests;
   for (const uint16_t slot : {kSlot, uint16_t{kSlot + 1}}) {

@@ -2,11 +2,15 @@
 
 #include <gtest/gtest.h>
 #include <rocksdb/db.h>
+#include <rocksdb/perf_context.h>
+#include <rocksdb/perf_level.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "store/keys.h"
@@ -77,6 +81,39 @@ TEST_F(PageReaderTest, SkipsShortAndLongRanges) {
   };
   for (const uint64_t skipped_max : {100, 50'000})
     EXPECT_EQ(ReadAll(skipped_max, 2), std::vector({live_[0], live_[2], live_[16]}));
+}
+
+TEST_F(PageReaderTest, DoesNotWalkOverDeletedKeysThatAreSkipped) {
+  skip_to_ = [this](std::string_view key) {
+    const auto next = std::ranges::lower_bound(live_, key);
+    if (next == live_.end()) return std::string("\xff");
+    return *next == key ? std::string() : *next;
+  };
+  const rocksdb::PerfLevel level = rocksdb::GetPerfLevel();
+  rocksdb::SetPerfLevel(rocksdb::kEnableCount);
+  rocksdb::get_perf_context()->Reset();
+  EXPECT_EQ(ReadAll(50'000, 1000), live_);
+  const uint64_t deleted = rocksdb::get_perf_context()->internal_delete_skipped_count;
+  rocksdb::SetPerfLevel(level);
+  EXPECT_GT(deleted, 0u);
+  EXPECT_LT(deleted, 100 * live_.size()) << "a thousand lie between two that live";
+}
+
+TEST_F(PageReaderTest, GoesOnBehindAKeyOfManyVersions) {
+  for (int i = 0; i < 500; ++i) ASSERT_TRUE(db_->Put({}, live_[3], "v").ok());
+  skip_to_ = [](std::string_view) { return std::string(); };
+  EXPECT_EQ(ReadAll(50'000, 5), live_);
+}
+
+TEST_F(PageReaderTest, EntriesThatAreNotTakenCountForTheLimit) {
+  ScanRequest request;
+  request.entries_max = 4;
+  request.takes = [this](std::string_view key) { return key == live_[2]; };
+  Page page;
+  ASSERT_TRUE(PageReader(*db_, db_->DefaultColumnFamily(), request).Read(&page).ok());
+  ASSERT_EQ(page.size(), 1u);
+  EXPECT_EQ(page.front().key, live_[2]);
+  EXPECT_EQ(page.next, live_[4]);
 }
 
 TEST_F(PageReaderTest, EndsWhereTheRangeEnds) {
