@@ -2,8 +2,9 @@
 """What large values cost, in one row: `tests/bench/large_values.py --gigabytes 20`.
 
 It loads the values, sends four GETs to a SET at a fixed rate, overwrites random keys as fast as it
-can, sends that mix again, and then the mix as fast as it can. Other servers run beside Kindred,
-and take turns with it at each step, as the speed of a machine varies.
+can, sends that mix again, and then the mix as fast as it can. A `--program` takes turns with
+Kindred at each step, as the speed of a machine varies. Peers run afterwards, since their background
+work would go on in Kindred's turns.
 
 Bytes written are those of the whole device, so nothing else should write to it.
 All is on the loopback address, and is gone when the script ends.
@@ -125,14 +126,11 @@ def measure(server: str, folder: str, ports: list[str], pids: list[int],
         yield step("mix at full speed", *MIX, *seconds)
 
 
-def measure_in_turns(folder: str, options: argparse.Namespace) -> None:
-    names = ["kindred", *(name for name in ("program", "kvrocks", "peer") if vars(options)[name])]
-    with contextlib.ExitStack() as stack:
+def measure_in_turns(names: list[str], options: argparse.Namespace) -> None:
+    with kindred.temporary_directory() as folder, contextlib.ExitStack() as stack:
         runs = [measure(name, f"{folder}/{name}",
                         *stack.enter_context(started(name, f"{folder}/{name}", options)), options)
                 for name in names]
-        head("", "", "op/s", "MB/s of SETs", "p99 of SET, ms", "CPU, µs an op", "written per byte",
-             "space per byte")
         for _ in zip(*runs):
             pass
 
@@ -157,10 +155,15 @@ def main() -> None:
     parser.add_argument("--peer", action="store_true", help="a cluster of $PEER, with WAITAOF")
     parser.add_argument("--program", help="another server, which takes a port and a folder")
     options = parser.parse_args()
-    with kindred.temporary_directory() as folder, contextlib.suppress(KeyboardInterrupt), (
+    head("", "", "op/s", "MB/s of SETs", "p99 of SET, ms", "CPU, µs an op", "written per byte",
+         "space per byte")
+    with contextlib.suppress(KeyboardInterrupt), (
             taken_memory(options.memory) if options.memory else contextlib.nullcontext()):
         try:
-            measure_in_turns(folder, options)
+            measure_in_turns(["kindred", *["program"] * bool(options.program)], options)
+            for name in "kvrocks", "peer":
+                if vars(options)[name]:
+                    measure_in_turns([name], options)
         except (AssertionError, OSError, subprocess.SubprocessError) as error:
             sys.exit(f"error: {error}")
 
