@@ -344,8 +344,9 @@ absl::StatusOr<SnapshotSummary> DownloadSnapshot(const SnapshotSource& source,
     const bool is_lost = absl::IsUnavailable(summary.status()) && download.has_begun();
     if (!is_lost) return summary;
     if (downloads == kDownloadsMax) {
-      return absl::UnavailableError(std::string(summary.status().message()) +
-                                    "; look for restarts or damaged files in the nodes' logs");
+      return absl::UnavailableError(
+          std::string(summary.status().message()) +
+          "; a node has restarted, or has damaged data: see `kindred status`");
     }
     control.on_warning(std::string(summary.status().message()) + "; starting again");
   }

@@ -23,6 +23,13 @@ bool IsOnItsWayToSite(const Operation& operation, const WriteTally& tally,
          site->IsMajority(view.AliveOf(*site));
 }
 
+// Such as a script, or a read that has waited for many pages. A share of a transaction is logged.
+bool NeedsNoLog(const Commands& commands) {
+  const auto only_reads = [](const auto& each) { return (each.row->flags & kFlagReadonly) != 0; };
+  return commands.decision.empty() && commands.part == nullptr && !commands.list.empty() &&
+         std::ranges::all_of(commands.list, only_reads);
+}
+
 }  // namespace
 
 bool Replier::IsLate(const PendingReply& operation, const Turn& turn) const {
@@ -32,6 +39,9 @@ bool Replier::IsLate(const PendingReply& operation, const Turn& turn) const {
 Failure Replier::FailureOfStart(const Operation& operation, const Turn& turn) const {
   const Commands& commands = *operation.job.commands;
   const Failure failure = FailureOfWriting(deps_.cluster, deps_.disk, commands, turn);
+  // In a cluster, another node becomes the primary.
+  if (failure.reason == FailureReason::kDiskFailed && turn.view->is_alone() && NeedsNoLog(commands))
+    return {};
   if (failure || !deps_.disk.full() || MayFitFullDisk(commands, operation.entries)) return failure;
   return {FailureReason::kDiskFull};
 }

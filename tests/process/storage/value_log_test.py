@@ -351,6 +351,7 @@ def check_that_damage_is_told(server, key):
     assert isinstance(replies[0], ReplyError), str(replies)[:100]
     assert send(server, [("get", "small")]) == [b"value"]
     assert info(server, "persistence")["aof_last_write_status"] == "err"
+    assert send(server, [("eval_ro", "return redis.call('get', KEYS[1])", 1, "small")]) == [b"value"]
     assert ".vlog" in server.log_text() and f"kindred salvage {server.directory}" in server.log_text()
     assert "its data is damaged" in str(replies[0]), replies
     status = run_binary("status", address(server))[1]
