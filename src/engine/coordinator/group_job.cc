@@ -3,10 +3,10 @@
 #include <algorithm>
 
 #include "command/run_command.h"
+#include "primary/full_disk.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
 #include "request/part.h"
-#include "script/script_call.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -26,13 +26,7 @@ bool IsDecidedPop(const CommandRow& row, const Rules& rules) {
 
 bool IsLarge(const Job& job) { return KeyCountOf(job) > Share::kKeysMax; }
 
-bool CannotWrite(const Job& job) {
-  return std::ranges::all_of(job.commands->list, [](const Commands::Command& command) {
-    if (command.row->kind != RowKind::kScript) return (command.row->flags & kFlagWrite) == 0;
-    ScriptCall call;
-    return ReadScriptCall(command.args.args(), &call) && call.read_only;
-  });
-}
+bool CannotWrite(const Job& job) { return OnlyReads(*job.commands); }
 
 bool RunsAlone(const Job& job) {
   return job.needs->is_slow || job.needs->queries != nullptr ||

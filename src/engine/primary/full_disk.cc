@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "replica/stripe.h"
 #include "request/internal_commands.h"
+#include "script/script_call.h"
 #include "store/keys.h"
 #include "value/change.h"
 
@@ -45,6 +46,14 @@ bool TakesRoom(const CommandRow& row) {
   const bool copies = ((row.key_use | row.rest_use) & (kKeyInsert | kKeyOverwrite)) != 0 ||
                       row.name == "move" || row.name == "swapdb";
   return copies || (row.flags & kFlagDenyOom) != 0;
+}
+
+bool OnlyReads(const Commands& commands) {
+  return std::ranges::all_of(commands.list, [](const Commands::Command& command) {
+    if (command.row->kind != RowKind::kScript) return (command.row->flags & kFlagWrite) == 0;
+    ScriptCall call;
+    return ReadScriptCall(command.args.args(), &call) && call.read_only;
+  });
 }
 
 bool MayFitFullDisk(const Commands& commands, std::span<CachedRecord* const> entries) {

@@ -31,6 +31,8 @@ bool HasDiskTrouble(const ClusterView& view, const auto& peers) {
 // It is refused at maxmemory, or it copies data.
 bool TakesRoom(const CommandRow& row);
 
+// They cannot write, whatever the data.
+bool OnlyReads(const Commands& commands);
 // Before the commands run on these records. False: they cannot fit, whatever they do.
 bool MayFitFullDisk(const Commands& commands, std::span<CachedRecord* const> entries);
 // After they have run on `drafts`. `script` may be null.

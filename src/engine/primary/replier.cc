@@ -25,9 +25,8 @@ bool IsOnItsWayToSite(const Operation& operation, const WriteTally& tally,
 
 // Such as a script, or a read that has waited for many pages. A share of a transaction is logged.
 bool NeedsNoLog(const Commands& commands) {
-  const auto only_reads = [](const auto& each) { return (each.row->flags & kFlagReadonly) != 0; };
   return commands.decision.empty() && commands.part == nullptr && !commands.list.empty() &&
-         std::ranges::all_of(commands.list, only_reads);
+         OnlyReads(commands);
 }
 
 }  // namespace
