@@ -20,6 +20,7 @@ constexpr std::chrono::seconds kFailedVictimAgainAfter(10);
 constexpr uint64_t kStepBytesMin = 256u << 10, kStepBytesMax = 2u << 20;
 // Of the time, without urgency.
 constexpr double kLeastShareOfWork = 1.0 / 8;
+constexpr uint64_t kSmallRoomBytes = 512u << 20;
 constexpr uint64_t kCutBytes = 4u << 20;
 constexpr std::chrono::milliseconds kRestAfterCut(20);
 constexpr size_t kSubmittedMax = 64;  // steps that wait for their commit
@@ -94,7 +95,9 @@ void LogReclaimThread::Plan() {
   std::optional<LogPolicy::Space> space;
   if (now >= measure_space_at_) {
     space = deps_.space();  // which lists the directory
-    measure_space_at_ = now + kIdleLogMeasuredEvery;
+    // Writers can use up a small room between two slower looks.
+    const bool is_small = space->room_bytes < kSmallRoomBytes;
+    measure_space_at_ = now + (is_small ? kLogMeasuredEvery : kIdleLogMeasuredEvery);
   }
   bool pins_too_much = false;
   {
