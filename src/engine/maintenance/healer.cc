@@ -4,6 +4,7 @@
 #include <functional>
 #include <mutex>
 #include <numeric>
+#include <span>
 #include <utility>
 
 #include "base/bytes.h"
@@ -19,7 +20,8 @@ constexpr uint32_t kAnswerEntries = 1500;
 constexpr size_t kMendedMax = 128;    // keys at a time
 constexpr size_t kFilledMax = 32;     // the same where nothing is urgent, and it may take hours
 constexpr size_t kCountedAhead = 64;  // vnodes, beside what is asked for
-constexpr size_t kToMendMax = 1000;   // that wait for it
+constexpr size_t kWalkedSlotsMax = 1024;
+constexpr size_t kToMendMax = 1000;  // that wait for it
 
 // In `meta`: the flush watermarks below which no record is left.
 //
@@ -313,21 +315,24 @@ std::optional<VnodeDigests> Healer::DigestsOf(uint32_t vnode) {
   return std::nullopt;
 }
 
-// One walk for each run of slots, so that the others are not read. REQUIRES: the stripe's lock.
+// One walk for each run of slots, so that the others are not read. A run may go on in the next
+// vnode, as each walk waits for a sync and a worker. REQUIRES: the stripe's lock.
 void Healer::BeginCounts(uint32_t vnode, bool verifies) {
   const auto [first, last] = deps_.cluster.view()->topology().SlotsOf(vnode);
   SlotDigests& digests = deps_.stripes.OfVnode(vnode).digests();
-  std::vector<Walk> walks;
   for (uint32_t slot = first; slot <= last; ++slot) {
     const uint64_t count = digests.BeginCount(static_cast<uint16_t>(slot), verifies);
     if (count == 0) continue;
-    const bool goes_on = !walks.empty() && walks.back().counts.back().first + 1u == slot;
-    if (!goes_on) walks.push_back({SlotStart(slot), {}, 0, {}, 0, {}});
-    walks.back().until = SlotStart(slot + 1);
-    walks.back().verifies = verifies;
-    walks.back().counts.emplace_back(static_cast<uint16_t>(slot), count);
+    Walk* walk = walks_.size() > (pages_.is_reading() ? 1 : 0) ? &walks_.back() : nullptr;
+    const bool goes_on = walk != nullptr && !walk->counts.empty() && walk->verifies == verifies &&
+                         walk->counts.back().first + 1u == slot &&
+                         walk->counts.size() < kWalkedSlotsMax;
+    if (!goes_on) walk = &walks_.emplace_back(Walk{SlotStart(slot), {}, 0, {}, 0, {}});
+    walk->until = SlotStart(slot + 1);
+    walk->after = deps_.store.last_sequence();
+    walk->verifies = verifies;
+    walk->counts.emplace_back(static_cast<uint16_t>(slot), count);
   }
-  for (Walk& walk : walks) Start(std::move(walk));
 }
 
 bool Healer::IsCounting() const {
@@ -362,7 +367,8 @@ void Healer::CountFlushed() {
   if (deps_.flushes.count() != flushes_) BeginToFree();
   const uint32_t vnodes = deps_.cluster.view()->topology().vnode_count();
   if (to_free_ > vnodes) return;
-  while (to_free_ < vnodes && walks_.size() < kCountedAhead) DigestsOf(to_free_++);
+  for (size_t begun = 0; to_free_ < vnodes && begun < kCountedAhead; ++to_free_)
+    begun += DigestsOf(to_free_).has_value() ? 0 : 1;
   if (to_free_ < vnodes || !walks_.empty()) return;
   Batch batch;
   batch.Put(Column::kMeta, kFreedFlushesKey, freed_flushes_);
@@ -543,7 +549,7 @@ void Healer::OnScanned(const Page& page, const Turn& turn) {
     }
   } else {
     Count(walks_.front(), page);
-    if (page.next.empty()) {
+    if (walks_.front().counts.empty()) {
       walks_.pop_front();
     } else if (walks_.size() > 1 && walks_[1].counts.empty()) {
       std::swap(walks_[0], walks_[1]);  // a peer does not wait for the count of a large slot
@@ -561,28 +567,35 @@ KeyHashes Healer::HashesOf(const Page& page) const {
   return hashes;
 }
 
+// It takes the slots that have ended out of the walk.
 void Healer::Count(Walk& walk, const Page& page) {
-  const uint32_t vnode = deps_.cluster.view()->topology().VnodeOf(walk.counts.front().first);
-  Stripe& stripe = deps_.stripes.OfVnode(vnode);
+  const auto view = deps_.cluster.view();
   std::vector<SlotDigests::Item> items;  // before others have to wait for the lock
   for (const Entry& entry : page) items.push_back(DigestItemOf(entry, deps_.flushes));
-  std::vector<const Entry*> flushed;
-  std::lock_guard lock(stripe.mutex());
-  for (size_t i = 0; i < page.size(); ++i) {
-    const uint16_t slot = SplitRecordKey(page[i].key)->slot;
-    const auto count =
-        std::ranges::lower_bound(walk.counts, slot, {}, &std::pair<uint16_t, uint64_t>::first);
-    if (count == walk.counts.end() || count->first != slot) continue;
-    if (items[i].hash == 0) flushed.push_back(&page[i]);
-    stripe.digests().Count(count->second, slot, page[i].key, items[i]);
-  }
-  stripe.DropFlushed(walk.after, flushed);
-  for (const auto& [slot, count] : walk.counts) {
-    if (!page.next.empty()) {
-      stripe.CountedUpTo(count, slot, page.next);
-    } else if (!stripe.EndCount(count, slot)) {
-      deps_.counters.NoteWrongDigest();
-      deps_.changes.missed_writes().Add(kSelf, vnode);
+  const auto counts = std::exchange(walk.counts, {});
+  size_t read = 0;
+  for (size_t begin = 0, end = 0; begin < counts.size(); begin = end) {
+    const uint32_t vnode = view->topology().VnodeOf(counts[begin].first);
+    const uint16_t last = view->topology().SlotsOf(vnode).second;
+    Stripe& stripe = deps_.stripes.OfVnode(vnode);
+    std::vector<const Entry*> flushed;
+    std::lock_guard lock(stripe.mutex());
+    for (; end < counts.size() && counts[end].first <= last; ++end) {
+      const auto [slot, count] = counts[end];
+      for (; read < page.size() && SplitRecordKey(page[read].key)->slot == slot; ++read) {
+        if (items[read].hash == 0) flushed.push_back(&page[read]);
+        stripe.digests().Count(count, slot, page[read].key, items[read]);
+      }
+    }
+    stripe.DropFlushed(walk.after, flushed);
+    for (const auto& [slot, count] : std::span(counts).subspan(begin, end - begin)) {
+      if (!page.next.empty() && page.next < SlotStart(slot + 1)) {
+        stripe.CountedUpTo(count, slot, page.next);
+        walk.counts.emplace_back(slot, count);
+      } else if (!stripe.EndCount(count, slot)) {
+        deps_.counters.NoteWrongDigest();
+        deps_.changes.missed_writes().Add(kSelf, vnode);
+      }
     }
   }
   walk.from = page.next;

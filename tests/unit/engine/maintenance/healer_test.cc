@@ -93,6 +93,19 @@ TEST_F(HealerTest, WhatAFlushHasEndedIsFreedAfterARestartButNotReadAtEachStart) 
   EXPECT_EQ(shared_->counters().compared_keys(), 0u);
 }
 
+TEST_F(HealerTest, OneWalkCountsManyVnodesOverSeveralPages) {
+  constexpr int kKeys = 1500;
+  Start(1);
+  for (int i = 0; i < kKeys; ++i) {
+    const std::string key = (i % 2 == 0 ? "{one}" : "") + std::to_string(i);
+    for (const uint8_t db : {0, 1}) Run({"set", key, "v"}, db);
+  }
+  Run({"flushdb"}, 1);
+  Pass(200);
+  EXPECT_EQ(Total().keys, kKeys);
+  EXPECT_EQ(store_.Scan({.from = {}, .until = {}, .entries_max = 2 * kKeys}).size(), size_t{kKeys});
+}
+
 // Each scrub step reads the keys of one vnode.
 class ScrubTest : public HealerTest {
  protected:
