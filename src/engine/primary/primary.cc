@@ -3,11 +3,15 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/container/inlined_vector.h"
 #include "base/check.h"
 #include "causal/collection_head.h"
 #include "command/run_command.h"
 #include "primary/flush_checks.h"
+#include "request/locate.h"
 #include "resp/errors.h"
+#include "state/node_pages.h"
+#include "store/keys.h"
 
 namespace kindred {
 namespace {
@@ -114,15 +118,40 @@ bool Primary::TryAlone(CachedRecord& entry, const CommandRow& row, Args args, co
       IsHeldByFlush(deps_.holds, deps_.settings.rules, {{&entry}}))
     return false;
   Draft draft(entry.record, call.now_ms);
-  ++entry.pins;  // pages are looked up meanwhile
+  HeldRecords held;  // pages are looked up meanwhile
+  held.Add(&entry);
   RunOnKey(row, args, draft, call, false, reply);
-  --entry.pins;
-  if (call.pages != nullptr && (call.pages->missed() > 0 || !draft.pages().pages.empty()))
-    return false;
-  if (draft.changed()) {
+  if (call.pages != nullptr && call.pages->missed() > 0) return false;
+  if (!draft.pages().pages.empty()) {
+    if (!WriteAloneWithPages(draft, held, turn)) return false;
+  } else if (draft.changed()) {
     stripe_.Write(entry, NextAlone(deps_.clock, entry.record, draft.TakeChange(), turn));
   }
   *after = entry.sequence;
+  return true;
+}
+
+bool Primary::WriteAloneWithPages(Draft& draft, HeldRecords& held, const Turn& turn) {
+  CachedRecord* const root = held.entries().front();
+  const auto owner = SplitRecordKey(root->key());
+  const PageChanges& changes = draft.pages();
+  std::string key;
+  for (const auto& [number, bytes] : changes.pages) {
+    LocateKey(turn.topology(), PageName{changes.tree, number, owner->key}.Encode(),
+              owner->db | kPageFlag, &key);
+    CachedRecord* const page = stripe_.Find(key);
+    if (page == nullptr || page->pins > 0 || !stripe_.UndecidedOf(*page).empty()) return false;
+    held.Add(page);
+  }
+  absl::InlinedVector<Stripe::Writing, 8> all;
+  const auto add = [&](Change change) {
+    CachedRecord* const entry = held.entries()[all.size()];
+    all.push_back(
+        {&stripe_, entry, NextAlone(deps_.clock, entry->record, std::move(change), turn)});
+  };
+  add(draft.TakeChange());
+  for (const auto& [number, bytes] : changes.pages) add(WholePageChange(bytes.get()));
+  Stripe::WriteAll(all);
   return true;
 }
 

@@ -49,6 +49,7 @@
 #include <utility>
 #include <vector>
 
+#include "loop/held_records.h"
 #include "primary/fallback_actors.h"
 #include "primary/fast_path.h"
 #include "primary/key_locks.h"
@@ -159,6 +160,9 @@ class Primary final : private HeldGrants::Owner {
 
  private:
   using State = BatchState;
+
+  // `held` has the draft's entry. False: a page is not at hand, and nothing was written.
+  bool WriteAloneWithPages(Draft& draft, HeldRecords& held, const Turn& turn);
 
   // --- starting batches, and ticks (primary.cc)
   void Begin(OperationBatch& batch, const Turn& turn);

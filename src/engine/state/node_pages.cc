@@ -45,17 +45,22 @@ Dot NodePages::NameTree() {
   return tree;
 }
 
+Change WholePageChange(const std::string* bytes) {
+  Change change;  // Add lets the readers of a page share its bytes
+  change.Add(bytes == nullptr ? Change::Delete() : Change::Put({Kind::kPage, kNever, *bytes}));
+  return change;
+}
+
 // A value's page is freed without being read, so this node may lack it.
 void TakePage(const std::string* bytes, Draft& draft) {
   if (bytes == nullptr) return draft.Take(Change::Delete(), /*buries=*/true);
   const ValueView* before = draft.value();
-  if (before == nullptr || before->kind != Kind::kPage)
-    return draft.Take(Change::Put({Kind::kPage, kNever, *bytes}));
+  if (before == nullptr || before->kind != Kind::kPage) return draft.Take(WholePageChange(bytes));
   std::string splices = SplicesOfPage(before->payload, *bytes);
   constexpr size_t kLargeSpliceBytes = 512;
   // It would save little, and every node would hold both it and the page.
   if (splices.size() > std::max(kLargeSpliceBytes, bytes->size() * 2 / 3))
-    return draft.Take(Change::Put({Kind::kPage, kNever, *bytes}));
+    return draft.Take(WholePageChange(bytes));
   draft.Take(Change::Elements(*before, std::move(splices)));
 }
 

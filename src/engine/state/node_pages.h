@@ -75,6 +75,8 @@ class NodePages final : public PageSource {
   bool has_met_wrong_ = false;
 };
 
+// Null: the page is deleted.
+Change WholePageChange(const std::string* bytes);
 // Gives a page's draft what the commands have made of the page; null: it is deleted.
 void TakePage(const std::string* bytes, Draft& draft);
 

@@ -115,6 +115,27 @@ TEST_F(OneNodeGroups, RunWhereTheNodeIsAlone) {
   EXPECT_EQ(Run({"EXISTS", "{t}c"}).integer, 0);
 }
 
+TEST_F(OneNodeGroups, AWriteOfPagesIsAnsweredAtOnceAndIsOneBatch) {
+  constexpr int kMembers = 2000;
+  Start(1);
+  const auto write_at_once = [this](const Words& words) {
+    const uint64_t before = store_.last_sequence();
+    std::string reply;
+    const Submitted submitted = Submit(words, &reply);
+    return submitted.done && submitted.after == before + 1 && store_.last_sequence() == before + 1;
+  };
+  for (int i = 0; i < kMembers; ++i)
+    ASSERT_TRUE(write_at_once({"ZADD", "z", std::to_string(i), "member:" + std::to_string(i)}));
+  for (int i = 0; i < kMembers / 2; ++i) ASSERT_TRUE(write_at_once({"ZPOPMIN", "z"}));
+  store_.Sync();
+  ASSERT_GT(store_.Scan({}).size(), 10u);
+  Start(1);
+  for (int i = 0; i < kMembers; ++i) {
+    const ReplyNode rank = Run({"ZRANK", "z", "member:" + std::to_string(i)});
+    ASSERT_EQ(rank.integer, std::max(i - kMembers / 2, 0));
+  }
+}
+
 TEST_F(ThreeNodesGroups, ABaseIsWhatOneMajorityHasOfAllKeysAtOneMoment) {
   std::string reply;
   Submit({"RENAME", tag_ + "a", tag_ + "b"}, &reply);
