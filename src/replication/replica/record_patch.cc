@@ -8,16 +8,22 @@
 namespace kindred {
 namespace {
 
-constexpr size_t kPatchedBytesMin = 8u << 10;
 constexpr size_t kEditedDivisor = 8;  // at most one of so many bytes
-// To come to a patch costs a reader about as much as so many bytes do.
-constexpr size_t kPatchCostBytes = 512;
 // To move so many bytes in memory costs a reader about as much as to read one.
 constexpr size_t kMovedBytesPerByte = 32;
 constexpr size_t kMarkedBytesMin = 16;
 constexpr size_t kMarkersInRowMin = 16;  // on average, before the record is written whole
 constexpr size_t kPagePatchesInRow = 8;  // likewise
 constexpr size_t kPatchedPageBytesMin = 128;
+
+struct Terms {
+  size_t value_bytes_min;
+  size_t patch_cost_bytes;  // to come to a patch costs a reader about as much as so many bytes do
+};
+constexpr Terms kAtRest{8u << 10, 512};
+// A busy record is read from the cache, and its patches are merged before they leave the memtable.
+constexpr Terms kBusy{512, 96};
+constexpr uint64_t kBusyTime = uint64_t{10'000} << 16;  // between two dots: ten seconds
 
 bool HasValueOf(size_t bytes_min, const Record& record) {
   return record.versions.size() == 1 && record.versions.front().payload.size() >= bytes_min;
@@ -39,7 +45,7 @@ std::string HeadOf(Record record) {
 // Only the context has changed.
 std::optional<std::string> PatchOfMarker(const Record& before, const Record& after) {
   const size_t bytes = after.versions.front().payload.size();
-  if (after.Digest() % std::max(bytes / kPatchCostBytes, kMarkersInRowMin) == 0) return {};
+  if (after.Digest() % std::max(bytes / kAtRest.patch_cost_bytes, kMarkersInRowMin) == 0) return {};
   const std::string head = HeadOf(before);
   if (bytes <= head.size()) return {};  // the patch would be larger than the record
 
@@ -48,7 +54,7 @@ std::optional<std::string> PatchOfMarker(const Record& before, const Record& aft
 
 // By chance, so that nobody has to count the patches.
 bool IsWholeDue(const Record& after, size_t patch_cost) {
-  return after.Digest() % after.versions.front().payload.size() < patch_cost + kPatchCostBytes;
+  return after.Digest() % after.versions.front().payload.size() < patch_cost;
 }
 
 std::optional<std::string> PatchOfPage(const Record& before, const Record& after,
@@ -59,13 +65,14 @@ std::optional<std::string> PatchOfPage(const Record& before, const Record& after
   return MakeSplicingPatch(HeadOf(before), HeadOf(after), splices);
 }
 
-// Only the directories of format 5 have documents, or such patches.
-std::optional<std::string> PatchOfDocument(const Record& before, const Record& after) {
+// For values whose parts move: documents, collections and pages.
+std::optional<std::string> SplicingPatch(const Record& before, const Record& after,
+                                         const Terms& terms) {
   const SharedBytes& value = after.versions.front().payload;
   const auto change =
       SplicesBetween(before.versions.front().payload, value, value.size() / kEditedDivisor);
-  if (!change.has_value() ||
-      IsWholeDue(after, change->splices.size() + change->moved_bytes / kMovedBytesPerByte))
+  if (!change.has_value() || IsWholeDue(after, terms.patch_cost_bytes + change->splices.size() +
+                                                   change->moved_bytes / kMovedBytesPerByte))
     return {};
   return MakeSplicingPatch(HeadOf(before), HeadOf(after), change->splices);
 }
@@ -77,12 +84,15 @@ std::optional<std::string> PatchBetween(const Record& before, const Record& afte
   if (page_delta != nullptr) return PatchOfPage(before, after, page_delta->bytes);
   if (HasValueOf(kMarkedBytesMin, after) && before.versions == after.versions)
     return PatchOfMarker(before, after);
-  if (!HasValueOf(kPatchedBytesMin, before) || !HasValueOf(kPatchedBytesMin, after)) return {};
-  if (after.versions.front().kind == Kind::kJson) return PatchOfDocument(before, after);
-  const SharedBytes& value = after.versions.front().payload;
-  const auto edits =
-      value.EditsSince(before.versions.front().payload, value.size() / kEditedDivisor);
-  if (!edits.has_value() || IsWholeDue(after, edits->size())) return {};
+  if (!HasValueOf(kBusy.value_bytes_min, before) || !HasValueOf(kBusy.value_bytes_min, after))
+    return {};
+  const Version &was = before.versions.front(), &is = after.versions.front();
+  const Terms& terms = is.dot.time - was.dot.time < kBusyTime ? kBusy : kAtRest;
+  if (std::min(was.payload.size(), is.payload.size()) < terms.value_bytes_min) return {};
+  if (is.kind == Kind::kJson || is.kind == Kind::kPage || IsCollection(is.kind))
+    return SplicingPatch(before, after, terms);
+  const auto edits = is.payload.EditsSince(was.payload, is.payload.size() / kEditedDivisor);
+  if (!edits.has_value() || IsWholeDue(after, terms.patch_cost_bytes + edits->size())) return {};
   return MakePatch(HeadOf(before), HeadOf(after), *edits);
 }
 

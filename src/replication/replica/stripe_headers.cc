@@ -11,6 +11,7 @@
 #include "replica/stripe.h"
 #include "store/header.h"
 #include "store/keys.h"
+#include "store/patch.h"
 
 namespace kindred {
 namespace {
@@ -49,7 +50,7 @@ void Stripe::StoreRecord(CachedRecord& entry, const Record& before, const Record
     batch->Put(Column::kRecords, key, RecordHeader::Encode(after));
   const bool may_patch = entry.is_as_stored && entry.has_body == is_large;
   if (auto patch = may_patch ? PatchBetween(before, after, delta) : std::nullopt) {
-    if (delta != nullptr) RaiseFormat(kFormatOfRedis8, batch);
+    if (IsSplicingPatch(*patch)) RaiseFormat(kFormatOfRedis8, batch);
     return batch->Patch(key, *std::move(patch), column);
   }
   const size_t bytes = EncodedBytesOf(after);

@@ -37,6 +37,8 @@ bool MayBePatch(std::string_view bytes) {
   return bytes.starts_with(kEditing) || bytes.starts_with(kSplicing);
 }
 
+bool IsSplicingPatch(std::string_view patch) { return patch.starts_with(kSplicing); }
+
 bool ApplyPatch(std::string_view patch, std::string* value) {
   PatchedValue patched(std::move(*value));
   const bool fits = patched.Apply(patch);

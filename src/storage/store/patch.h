@@ -22,6 +22,7 @@ std::string MakeSplicingPatch(std::string_view old_head, std::string_view new_he
                               std::string_view splices);
 // No record begins like one.
 bool MayBePatch(std::string_view bytes);
+bool IsSplicingPatch(std::string_view patch);
 // False: it was made for another value, which stays as it is.
 bool ApplyPatch(std::string_view patch, std::string* value);
 

@@ -1,4 +1,4 @@
-"""How many bytes the nodes write for work on a large sorted set. That, unlike its time and the wait
+"""How many bytes the nodes write for work on collections. That, unlike its time and the wait
 of other clients, is the same on any machine."""
 
 import pathlib
@@ -66,6 +66,22 @@ def test_pages_that_lose_a_few_members_are_stored_as_patches_and_outlast_a_crash
             with server.client(timeout=60) as client:
                 wait_until(lambda: not error_of(client, "zcard", "z"))
                 check_both_trees(client, redis, "with", "r", "local")
+
+
+def test_one_node_logs_the_changes_of_busy_collections_and_they_outlast_a_crash(directory):
+    cluster = cluster_in(directory, "", 1)
+    writes = [("hset", key, f"field:{n * 7 % size}", f"{n:020}")
+              for n in range(600) for key, size in (("small", 90), ("paged", 300))]
+    with redis_in(directory, "redis").client() as redis, cluster[0].client() as client:
+        redis.pipeline(writes)
+        client.pipeline(writes[:600])
+        written = bytes_of(cluster, lambda: [client(*words) for words in writes[600:]])
+        assert written < 600 * 1200, written
+        cluster[0].kill()
+        with cluster.restart()[0].client() as restarted:
+            fields = [f"field:{n}" for n in range(300)]
+            for key in ("small", "paged"):
+                assert restarted("hmget", key, *fields) == redis("hmget", key, *fields)
 
 
 def test_a_node_that_is_held_up_by_a_large_write_is_not_failed_over(directory):

@@ -574,6 +574,32 @@ TEST_F(StripeTest, SoAreChangesThatMoveThePartsOfADocument) {
   EXPECT_LT(patches, 495);
 }
 
+TEST_F(StripeTest, ASmallValueGetsPatchesOnlyWhileItIsBusy) {
+  constexpr uint64_t kSecond = uint64_t{1000} << 16;
+  uint64_t time = 0;
+  const auto count_patches = [&](Kind kind, uint64_t step) {
+    const std::string key = Key("k");
+    std::string value;
+    for (int i = 0; i < 700; ++i) value += std::to_string(i);
+    int patches = 0;
+    for (size_t i = 0; i < 200; ++i) {
+      value.replace(i * 7, kind == Kind::kPage ? i % 5 : 3, "new");
+      Record next = RecordOf(StringAt({kMe, time += step}, value));
+      next.versions.front().kind = kind;
+      patches += PatchBetween(Entry(key).record, next).has_value() ? 1 : 0;
+      stripe_.Write(Entry(key), next);
+      EXPECT_EQ(OnDisk(key), next);
+    }
+    return patches;
+  };
+  for (const Kind kind : {Kind::kString, Kind::kPage}) {
+    const int patches = count_patches(kind, kSecond);
+    EXPECT_GT(patches, 170);
+    EXPECT_LT(patches, 198);
+    EXPECT_EQ(count_patches(kind, 60 * kSecond), 0);
+  }
+}
+
 TEST_F(StripeTest, AMarkerDoesNotLogTheValueAgainButNowAndThen) {
   const std::string key = Key("k"), value(100, '.');
   Record record = RecordOf(StringAt({kMe, 1}, value));
