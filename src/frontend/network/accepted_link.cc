@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "acl/secrets.h"
+#include "store/commit_plug.h"
 
 namespace kindred {
 
@@ -85,6 +86,7 @@ bool AcceptedLink::Open(PeerEvent event) {
 }
 
 void AcceptedLink::OnBytes(std::string_view bytes) {
+  const CommitPlug plug;
   if (over_) return;
   const bool sane = frames_.OnBytes(
       bytes, [this](std::span<Message> messages) { host_.OnRequests(*this, messages); });

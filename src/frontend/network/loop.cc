@@ -8,6 +8,7 @@
 #include "fmt/format.h"
 #include "session/server.h"
 #include "state/timeout_extension.h"
+#include "store/commit_plug.h"
 #include "system/wall_clock.h"
 
 namespace kindred {
@@ -190,6 +191,7 @@ void Loop::OnClientBytes(Connection& connection, std::string_view bytes) {
   if (kept) return;
   OnArrival();
   if (SteadyTimeMs() > now_ms() + kTurnMsMax) connection.EndTurn();
+  const CommitPlug plug;
   connection.Run(bytes);
   OnInput();
 }
@@ -197,6 +199,7 @@ void Loop::OnClientBytes(Connection& connection, std::string_view bytes) {
 void Loop::RunShortInputs() {
   if (short_inputs_.empty()) return;
   OnArrival();
+  const CommitPlug plug;
   short_inputs_.Run();
   OnInput();
 }

@@ -3,12 +3,17 @@
 #include <algorithm>
 #include <utility>
 
+#include "store/commit_plug.h"
+
 namespace kindred {
 
 namespace {
 
 constexpr size_t kLargeBytes = size_t{1} << 20;
 constexpr size_t kReservedBatchesMax = 1024;
+// More is worth a sync of its own, while the loop goes on.
+constexpr size_t kPluggedBatchesMax = 64;
+constexpr size_t kPluggedBytesMax = size_t{256} << 10;
 
 size_t BytesOf(const Batch& batch) {
   size_t bytes = sizeof(Batch) + batch.counts.size() * sizeof(CountChange);
@@ -36,9 +41,13 @@ uint64_t CommitQueue::Push(Batch batch) {
   waiting_bytes_ += bytes;
   bytes_ += bytes;
   if (bytes >= kLargeBytes) large_bytes_ = std::max(large_bytes_, bytes);
-  const bool awaited = is_writer ? writers_ == awaited_ : awaited_ == 1 && batches_.size() == 1;
+  if (is_writer ? writers_ == awaited_ : awaited_ == 1 && batches_.size() == 1) owes_wake_ = true;
+  const bool is_much =
+      writers_ >= kPluggedBatchesMax || bytes_ > std::min(kPluggedBytesMax, bytes_max_);
+  if (!owes_wake_ || (!is_much && CommitPlug::Defer(pushed_))) return sequence;
+  owes_wake_ = false;
   lock.unlock();
-  if (awaited) pushed_.notify_all();
+  pushed_.notify_all();
   return sequence;
 }
 
@@ -75,7 +84,7 @@ PendingCommit CommitQueue::Take(TimePoint deadline) {
   }
   if (writers_ == 0 && !batches_.empty())
     pushed_.wait_for(lock, deferral_, [&] { return closed_ || woken_ || writers_ > 0; });
-  woken_ = false;
+  woken_ = owes_wake_ = false;
   commit.writers = std::exchange(writers_, 0);
   commit.batches.swap(batches_);
   // Otherwise writers would move all batches, under the lock, each time that the queue doubles.

@@ -79,6 +79,7 @@ class CommitQueue {
   size_t large_bytes_ = 0;        // of the largest large batch since there were none
   uint64_t last_sequence_ = 0;    // given out
   uint64_t queued_sequence_ = 0;  // of the last batch that was not dropped
+  bool owes_wake_ = false;        // to the consumer; see store/commit_plug.h
   bool woken_ = false;
   bool closed_ = false;
 };

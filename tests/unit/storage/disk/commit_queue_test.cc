@@ -6,6 +6,8 @@
 #include <string>
 #include <thread>
 
+#include "store/commit_plug.h"
+
 namespace kindred {
 namespace {
 
@@ -27,6 +29,28 @@ TEST(CommitQueue, GivesAllThatIsQueuedInOrder) {
   EXPECT_EQ(commit.batches[0][0].key, "a");
   EXPECT_EQ(commit.last_sequence, 2u);
   EXPECT_TRUE(queue.Take(kAtOnce).batches.empty());
+}
+
+TEST(CommitQueue, APlugKeepsNobodyWaitingBeyondItsEndOrTheBound) {
+  constexpr size_t kBatches = 3000;
+  for (const size_t bytes_max : {size_t{0}, size_t{1} << 20}) {
+    CommitQueue queue(bytes_max);
+    std::atomic<size_t> taken{0};
+    std::thread consumer([&] {
+      while (taken < kBatches) {
+        const PendingCommit commit = queue.Take(kNever);
+        queue.Done(commit);
+        taken += commit.batches.size();
+      }
+    });
+    for (size_t pushed = 0; pushed < kBatches;) {
+      while (taken < pushed) std::this_thread::yield();
+      const CommitPlug plug;
+      for (int i = 0; i < 10; ++i) pushed = queue.Push(BatchOf("a"));
+    }
+    consumer.join();
+    EXPECT_EQ(taken, kBatches);
+  }
 }
 
 TEST(CommitQueue, WhatIsTakenCountsUntilItIsDone) {
