@@ -67,6 +67,7 @@ void SmallCluster::InstallTopology() {
 TestNode::Outside SmallCluster::OutsideOf(size_t index, const Options& options) {
   TestNode::Outside outside;
   outside.commands = options.commands;
+  outside.vnodes = options.vnodes;
   outside.turn = [this, index, loops = options.loops] {
     for (uint32_t i = 0; i < loops && !turn_held_[index]; ++i)
       nodes_[index]->node(i).EndTurn(now_ms_);

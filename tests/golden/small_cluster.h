@@ -46,6 +46,7 @@ class SmallCluster {
     const CommandTable* commands = &NodeCommands();
     Rules rules = {};
     uint32_t loops = 1;
+    uint32_t vnodes = 8;
   };
   SmallCluster(const Options& options, Observer observer);
   SmallCluster(const SmallCluster&) = delete;

@@ -79,6 +79,7 @@ inline constexpr RuleName kRuleNames[] = {
     {"HandOverLast", &Rules::hand_over_last},
     {"PipelineBarriers", &Rules::pipeline_barriers},
     {"TellLeased", &Rules::tell_leased},
+    {"CoverEachKey", &Rules::cover_each_key},
     {"ValidateGranted", &Rules::validate_granted},
     {"HeedChanges", &Rules::heed_changes},
     {"HeedClosed", &Rules::heed_closed},
@@ -213,7 +214,8 @@ inline bool LeaveOut(std::string_view name, WorldOptions* options) {
     if (Sabotaged(all.vote_by_share) || Sabotaged(all.prepare_all) ||
         Sabotaged(all.read_unless_blind))
       options->batches = options->groups = options->slots = true;
-    if (Sabotaged(rules.check_reads)) options->leases = options->groups = options->slots = true;
+    if (Sabotaged(rules.check_reads) || Sabotaged(rules.cover_each_key))
+      options->leases = options->groups = options->slots = true;
     if (Sabotaged(rules.tell_leased)) {
       options->leases = options->readers = true;
       options->nodes = 5;

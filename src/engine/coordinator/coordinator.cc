@@ -10,6 +10,7 @@
 #include "loop/use_replies.h"
 #include "loop/use_tracker.h"
 #include "loop/waits.h"
+#include "primary/full_disk.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
 #include "request/settings.h"
@@ -45,28 +46,23 @@ std::vector<std::string_view> EachKeyOnce(Args args, size_t step) {
   return last;
 }
 
-// The reply to the reads of a WATCH, if leases cover all its keys.
-std::optional<JobResult> LeasedRecordsOf(const Commands& commands, const Coordinator::Deps& deps,
-                                         const Turn& turn) {
-  const auto is_read = [](const Commands::Command& each) { return each.row == &RecordRow(); };
-  if (!commands.multi || !commands.watches.empty() ||
-      !std::ranges::all_of(commands.list, is_read) || turn.view->is_alone() ||
-      turn.view->has_left())
-    return {};
-  JobResult result;
-  ReplyWriter reply(&result.reply, commands.protocol);
-  reply.Array(commands.list.size());
-  for (const Commands::Command& each : commands.list) {
-    const std::string& key = commands.keys[each.keys.front()];
-    const uint32_t vnode = turn.view->VnodeOfRecordKey(key);
-    Stripe& stripe = deps.stripes.OfVnode(vnode);
-    std::lock_guard lock(stripe.mutex());
-    const CachedRecord* const entry = deps.own_copy.FindLeased(stripe, key, vnode, turn);
-    if (entry == nullptr) return {};
-    result.after = std::max(result.after, entry->sequence);
-    RecordRow().read_record(entry->record, each.args.args(), {}, reply);
-  }
-  return result;
+// Its handler alone answers it, and takes little time.
+bool IsQuick(const Request::Command& command) {
+  return !StagedRun::IsLargeRestore(*command.row, command.args) &&
+         !NeedsScript(*command.row, command.args) && !ReportsUses(*command.row);
+}
+
+// A read-only script need not go to the primary of keys that a lease covers.
+bool ReadsLeasedVnode(const Commands& commands, const Coordinator::Deps& deps, const Turn& turn) {
+  if (!commands.HasScripts() || !OnlyReads(commands)) return false;
+  const std::optional<uint32_t> vnode = turn.view->CommonVnode(commands.keys);
+  if (!vnode.has_value()) return false;
+  Stripe& stripe = deps.stripes.OfVnode(*vnode);
+  std::lock_guard lock(stripe.mutex());
+  return turn.view->PrimaryOf(*vnode) != kSelf &&
+         std::ranges::all_of(commands.keys, [&](const std::string& key) {
+           return deps.own_copy.FindLeased(stripe, key, *vnode, turn, Detail::kOutline) != nullptr;
+         });
 }
 
 // DEL answers how many keys it has changed. MSET changes all that it has `named`.
@@ -84,8 +80,7 @@ Coordinator::Coordinator(const Deps& deps, uint32_t loop) : deps_(deps) {
 Submitted Coordinator::Submit(const Request& request, std::string* reply, const Turn& turn) {
   Submitted at_once{.done = true};
   const size_t before = reply->size();
-  const bool is_quick = !StagedRun::IsLargeRestore(*request.row, request.args) &&
-                        !NeedsScript(*request.row, request.args) && !ReportsUses(*request.row);
+  const bool is_quick = IsQuick({request.row, request.args});
   const KeyRange keys = KeysOf(*request.row, request.args);
   const bool is_answered = is_quick && deps_.own_copy.Answer(request, keys, reply, &at_once, turn);
   const bool is_miss = is_answered && at_once.lookups.misses == keys.count &&
@@ -237,6 +232,15 @@ Submitted Coordinator::SubmitScript(const Request& request, std::string* reply, 
 
 Submitted Coordinator::SubmitCompound(const Request& request, const Turn& turn) {
   const uint64_t id = request.id != 0 ? request.id : deps_.ids.Next();
+  std::optional<JobResult> read = std::ranges::all_of(request.commands, IsQuick)
+                                      ? deps_.own_copy.AnswerCompound(request, turn)
+                                      : std::nullopt;
+  if (read.has_value()) {
+    for (const Request::Command& each : request.commands)
+      deps_.uses.Count(each, KeysOf(*each.row, each.args), turn);
+    turn.out->replies.push_back({id, read->after, std::move(read->reply), read->lookups});
+    return {.id = id};
+  }
   Job job{LocateGroup(deps_.script_requests, request, id, turn),
           *request.consistency,
           request.deadline_ms,
@@ -247,10 +251,6 @@ Submitted Coordinator::SubmitCompound(const Request& request, const Turn& turn) 
   CompleteUseReplies(deps_.uses, &job, turn);
   for (const Request::Command& each : request.commands)
     deps_.uses.Count(each, KeysOf(*each.row, each.args), turn);
-  if (std::optional<JobResult> watched = LeasedRecordsOf(*job.commands, deps_, turn)) {
-    job.then(*std::move(watched), turn);
-    return {.id = id};
-  }
   if (job.consistency.read.IsLocalQuorum()) job.consistency.read = Level::Quorum();
   const auto only_reads = [](const auto& each) { return (each.row->flags & kFlagReadonly) != 0; };
   if (!request.multi && std::ranges::all_of(request.commands, only_reads)) job.FailAsRead();
@@ -263,9 +263,10 @@ Submitted Coordinator::SubmitCompound(const Request& request, const Turn& turn) 
                           LocateCommand(turn.topology(), {&MoveRow(), words, db}, request.protocol),
                           &job);
   }
+  const bool runs_here = ReadsLeasedVnode(*job.commands, deps_, turn);
   const auto run = std::make_shared<CompoundExecutor>(deps_.compound_executor, std::move(job));
   run->set_no_wait(request.no_wait);
-  run->Run(turn);
+  runs_here ? run->RunHere(turn) : run->Run(turn);
   return {.id = id};
 }
 

@@ -48,25 +48,40 @@ bool HeldLeases::Covers(uint32_t vnode, const Turn& turn) {
   const auto vouchers = turn.view->VouchersOf(vnode);
   if (deps_.settings.lease_ms == 0 || vouchers.size() != 1) return false;
   Held& held = Of(vouchers.front());
-  held.used_us = turn.steady_us;
-  const bool is_closed = std::ranges::binary_search(held.closed, vnode);
-  if (turn.steady_us >= held.ask_again_us && (is_closed || EndsSoon(held, turn))) {
-    held.wanted = wanted_ = true;
+  // After a pause the reads are likely to need the same leases as before it.
+  const uint64_t lease_us = deps_.settings.lease_ms * 1000;
+  if (held.used_us != 0 && turn.steady_us >= held.used_us + Leases::UsableUs(lease_us)) {
+    for (Held& each : held_) {
+      const bool was_used_along =
+          each.used_us < held.used_us + lease_us && held.used_us < each.used_us + lease_us;
+      if (each.used_us != 0 && was_used_along && turn.steady_us >= each.ask_again_us &&
+          EndsSoon(each.peer, each.until_us, turn))
+        each.wanted = wanted_ = true;
+    }
   }
-  const bool lasts = turn.steady_us < held.until_us || Sabotaged(deps_.settings.rules.leases_end);
-  return held.until_us != 0 && lasts && !is_closed && !deps_.leases.IsSuspended(turn.steady_us);
+  held.used_us = turn.steady_us;
+  const uint64_t until_us = held.UntilUs(vnode);
+  if (turn.steady_us >= held.ask_again_us && EndsSoon(held.peer, until_us, turn))
+    held.wanted = wanted_ = true;
+  const bool lasts = turn.steady_us < until_us || Sabotaged(deps_.settings.rules.leases_end);
+  return until_us != 0 && lasts && !deps_.leases.IsSuspended(turn.steady_us);
 }
 
-bool HeldLeases::EndsSoon(const Held& held, const Turn& turn) const {
-  const uint64_t renewal_us = turn.view->round_trip_ms(held.peer) * 1000 * 5 / 4;
-  return held.until_us < turn.steady_us + renewal_us + deps_.settings.lease_ms * 1000 / 4;
+uint64_t HeldLeases::Held::UntilUs(uint32_t vnode) const {
+  const auto found = std::ranges::lower_bound(closed, std::pair(vnode, uint64_t{0}));
+  return found != closed.end() && found->first == vnode ? found->second : until_us;
+}
+
+bool HeldLeases::EndsSoon(Peer peer, uint64_t until_us, const Turn& turn) const {
+  const uint64_t renewal_us = turn.view->round_trip_ms(peer) * 1000 * 5 / 4;
+  return until_us < turn.steady_us + renewal_us + deps_.settings.lease_ms * 1000 / 4;
 }
 
 void HeldLeases::OnTick(const Turn& turn) {
   for (Held& held : held_) {
     const bool is_kept = turn.view->round_trip_ms(held.peer) > 0 && held.used_us != 0 &&
                          turn.steady_us < held.used_us + kFarKeptUs;
-    if (is_kept && turn.steady_us >= held.ask_again_us && EndsSoon(held, turn))
+    if (is_kept && turn.steady_us >= held.ask_again_us && EndsSoon(held.peer, held.until_us, turn))
       held.wanted = wanted_ = true;
   }
 }
@@ -110,10 +125,13 @@ std::optional<uint64_t> HeldLeases::OnLease(Peer from, Lease&& lease, const Turn
   const uint64_t begin_us =
       Sabotaged(deps_.settings.rules.lease_from_asking) ? turn.steady_us : held.asked_us;
   if (lease.lease_us != 0) {
+    std::vector<std::pair<uint32_t, uint64_t>> closed;
+    closed.reserve(lease.closed.size());
+    for (const uint32_t vnode : lease.closed) closed.emplace_back(vnode, held.UntilUs(vnode));
+    std::ranges::sort(closed);
+    held.closed = std::move(closed);
     held.until_us = begin_us + Leases::UsableUs(lease.lease_us);
     held.ask_again_us = held.asked_us + kPauseUs;
-    held.closed = std::move(lease.closed);
-    std::ranges::sort(held.closed);
   }
   return (turn.steady_us - held.asked_us) / 1000;
 }

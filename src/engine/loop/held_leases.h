@@ -10,6 +10,9 @@
 // arrived, so a paused process finds its leases expired. Only the freshness of reads depends on
 // that clock.
 //
+// A renewal leaves out the vnodes of which this node may lack a write. The earlier lease goes on
+// covering them until its own end, as it would if the renewal had been lost.
+//
 // Leases are used only where one peer completes a majority, that is with up to three replicas. With
 // five, a quorum of three could return a write that a fourth replica, reading under a lease, lacks.
 //
@@ -17,6 +20,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "cache/record_cache.h"
@@ -68,9 +72,12 @@ class HeldLeases {
 
  private:
   struct Held {
+    uint64_t UntilUs(uint32_t vnode) const;
+
     Peer peer = kSelf;
     uint64_t until_us = 0;
-    std::vector<uint32_t> closed;  // vnodes that the lease does not cover; sorted
+    // The vnodes that the lease does not cover, each with the end of the last one that did; sorted.
+    std::vector<std::pair<uint32_t, uint64_t>> closed;
     bool wanted = false;
     uint64_t question = 0;  // the id of the last request
     uint64_t asked_us = 0;
@@ -81,7 +88,7 @@ class HeldLeases {
   Held& Of(Peer peer);
   bool Covers(uint32_t vnode, const Turn& turn);
 
-  bool EndsSoon(const Held& held, const Turn& turn) const;
+  bool EndsSoon(Peer peer, uint64_t until_us, const Turn& turn) const;
 
   const Deps deps_;
   uint64_t last_question_ = 0;

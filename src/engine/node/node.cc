@@ -730,6 +730,7 @@ void Node::OnTick(uint64_t now_ms) {
   frame_router_.OnTick(turn);
   read_frames_.OnTick(turn);
   held_leases_.OnTick(turn);
+  step_joiner_.OnTick(turn);
   waits_.OnTick(turn);
   concluder_.OnTick(turn);
   shared_.primaries().ForLoop(loop_, [&](Stripe& stripe, Primary& primary) {

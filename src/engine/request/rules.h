@@ -114,6 +114,7 @@ struct Rules {
   Rule heed_changes = true;    // a change at the lease's grantor ends the generation
   Rule heed_closed = true;     // a lease leaves vnodes out of which the reader lacks a write
   Rule tell_leased = true;     // one replica's word does for a read only if a lease covers it
+  Rule cover_each_key = true;  // so does the own copy for a read of several keys
   Rule leases_end = true;      // a reader uses a lease only as long as it lasts,
   Rule lease_from_asking = true;   // counted from when it was asked for
   Rule leases_hold_writes = true;  // a write waits for the lease holders

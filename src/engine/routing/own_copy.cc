@@ -1,8 +1,11 @@
 #include "routing/own_copy.h"
 
 #include <algorithm>
+#include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "base/check.h"
+#include "command/blocking.h"
 #include "command/run_command.h"
 #include "merging/merge_siblings.h"
 #include "request/internal_commands.h"
@@ -15,6 +18,8 @@ namespace {
 
 // A single node runs so many keys as one even if that is not asked for, since it costs nothing.
 constexpr size_t kFreeKeysMax = 1000;
+// A command that combines more keys takes the slow path, which finds repeated ones by hashing.
+constexpr size_t kCombinedKeysMax = 64;
 
 // A local write does not wait for leases.
 bool HasLeases(const Settings& settings, const Turn& turn) {
@@ -38,6 +43,20 @@ NodePages::Finder FinderIn(Stripe& stripe) {
 bool NeedsOnlyHeader(const CommandRow& row) {
   return (row.flags & kFlagNoTouch) != 0 && row.kind == RowKind::kRead &&
          !row.name.starts_with("object|");
+}
+
+// SIBLINGS compares the replicas.
+bool IsPlainRead(const CommandRow& row) {
+  return row.kind == RowKind::kRead ||
+         (row.kind == RowKind::kRecordRead && row.name == "memory|usage");
+}
+
+// SORT and GEORADIUS count as writes, though only their STORE is one.
+bool MayReadTogether(const Request::Command& command) {
+  const CommandRow& row = *command.row;
+  if (row.kind != RowKind::kManyKeys) return IsPlainRead(row) || &row == &RecordRow();
+  return (row.flags & kFlagReadonly) != 0 ||
+         ((row.key_use & kKeyReadOnly) != 0 && KeysOf(row, command.args).count == 1);
 }
 
 CachedRecord* FindWithDetail(Stripe& stripe, std::string_view record_key, Detail detail) {
@@ -107,17 +126,18 @@ bool OwnCopy::Answer(const Request& request, KeyRange keys, std::string* reply,
                      Submitted* submitted, const Turn& turn) {
   const CommandRow& row = *request.row;
   const bool writes = row.kind == RowKind::kWrite;
-  const bool several = !writes && (row.join == Join::kOneKey || row.join == Join::kArray);
-  if (row.kind == RowKind::kManyKeys || row.kind == RowKind::kScript ||
-      (keys.count != 1 && !several)) {
-    return false;
+  const Request::Command command{&row, request.args, request.db};
+  if (row.kind == RowKind::kManyKeys) {
+    return MayReadTogether(command) &&
+           (!request.cluster_face || InOneSlot(row, request.args, turn.topology())) &&
+           ReadTogether(request, {&command, 1}, CoveredTogetherBy(turn), reply, submitted, turn);
   }
+  if (row.kind == RowKind::kScript || (writes && keys.count != 1)) return false;
   const Covered covered = CoveredBy(row, *request.consistency, turn);
   if (covered == Covered::kNot) return false;
-  if (row.join == Join::kArray && RunsAsOne(request, keys, *turn.view, deps_.settings)) {
-    return keys.count <= kKeysOnLoopMax &&
-           ReadTogether(request, keys, covered, reply, submitted, turn);
-  }
+  if (keys.count > 1 &&
+      (row.join == Join::kSum || RunsAsOne(request, keys, *turn.view, deps_.settings)))
+    return ReadTogether(request, {&command, 1}, covered, reply, submitted, turn);
   ReplyWriter writer(reply, request.protocol, request.reply_bytes_max);
   KeyEvents misses;
   if (row.join == Join::kArray) writer.Array(keys.count);
@@ -132,6 +152,15 @@ bool OwnCopy::Answer(const Request& request, KeyRange keys, std::string* reply,
   writer.Finish();
   deps_.events.TellEvents(misses, 0, turn.loop, turn.out);
   return true;
+}
+
+std::optional<JobResult> OwnCopy::AnswerCompound(const Request& compound, const Turn& turn) {
+  std::string reply;
+  Submitted at_once;
+  if (!compound.watches.empty() || !std::ranges::all_of(compound.commands, MayReadTogether) ||
+      !ReadTogether(compound, compound.commands, CoveredTogetherBy(turn), &reply, &at_once, turn))
+    return {};
+  return JobResult{Outcome::kDone, at_once.after, std::move(reply), at_once.lookups};
 }
 
 std::optional<JobResult> OwnCopy::AnswerPart(const Request& part, const Turn& turn) {
@@ -189,7 +218,8 @@ bool OwnCopy::AnswerKey(const Request& request, Args args, std::string_view key,
     return is_done;
   }
   submitted->after = std::max(submitted->after, entry->sequence);
-  RunRead(*request.row, entry->record, args, call, writer, misses);
+  call.events = deps_.events.ListenTo(misses);
+  RunRead(*request.row, entry->record, args, call, writer);
   return !pages.has_value() || pages->missed() == 0;
 }
 
@@ -200,39 +230,129 @@ bool OwnCopy::IsEnough(Covered covered, const Stripe& stripe, CachedRecord& entr
                                       : stripe.UndecidedOf(entry).empty();
 }
 
-// An MGET that sees all keys at one moment. No lease covers a key while a transaction that writes
-// it may be decided.
-bool OwnCopy::ReadTogether(const Request& request, KeyRange keys, Covered covered,
-                           std::string* reply, Submitted* submitted, const Turn& turn) {
+// What runs as a transaction reads a majority, whatever level its client has chosen.
+OwnCopy::Covered OwnCopy::CoveredTogetherBy(const Turn& turn) const {
+  if (turn.view->has_left() || turn.view->paused()) return Covered::kNot;
+  if (turn.view->is_alone()) return Covered::kByOneCopy;
+  return UsesLeases(turn) ? Covered::kByLease : Covered::kNot;
+}
+
+bool OwnCopy::ReadTogether(const Request& request, std::span<const Request::Command> commands,
+                           Covered covered, std::string* reply, Submitted* submitted,
+                           const Turn& turn) {
+  if (covered == Covered::kNot) return false;
+  const Topology& topology = turn.topology();
   StripeLocks::Indexes stripes;
-  for (size_t i = 0; i < keys.count; ++i) {
-    const uint32_t vnode =
-        LocateKey(turn.topology(), request.args[keys.At(i)], request.db, &record_key_);
-    stripes.push_back(deps_.stripes.IndexOf(vnode));
+  for (const Request::Command& command : commands) {
+    const KeyRange keys = KeysOf(*command.row, command.args);
+    if (stripes.size() + keys.count > kKeysOnLoopMax) return false;
+    for (size_t i = 0; i < keys.count; ++i) {
+      const uint32_t vnode = topology.VnodeOf(topology.SlotOf(command.args[keys.At(i)]));
+      if (!turn.view->IsReplica(vnode)) return false;
+      stripes.push_back(deps_.stripes.IndexOf(vnode));
+    }
   }
-  const StripeLocks locks(deps_.stripes, stripes);
-  ReplyWriter writer(reply, request.protocol, request.reply_bytes_max);
-  writer.Array(keys.count);
-  const Call call = deps_.calls.Make(request.db, &submitted->lookups, turn);
+  const StripeLocks locks(deps_.stripes, std::move(stripes));
+  RunChoices choices{++last_seed_ ^ turn.steady_us << 16};
+  // A page is in the slot of its key.
+  NodePages pages(deps_.calls.pages(), topology, turn.now_ms, choices,
+                  [this](const std::string& record_key, uint32_t vnode) {
+                    return FinderIn(deps_.stripes.OfVnode(vnode))(record_key, vnode);
+                  });
+  pages.set_fuel_max(deps_.settings.loop_fuel_max / 4);
   KeyEvents misses;
-  for (size_t i = 0; i < keys.count && !writer.is_dropped(); ++i) {
-    const std::string_view part[] = {request.args[0], request.args[keys.At(i)]};
-    const uint32_t vnode = LocateKey(turn.topology(), part[1], request.db, &record_key_);
-    if (!turn.view->IsReplica(vnode)) return false;
-    if (deps_.loader.IsLoading(record_key_)) return false;
-    Stripe& stripe = deps_.stripes[stripes[i]];
-    CachedRecord* entry = stripe.FindToRead(record_key_);
-    if (entry == nullptr || !IsEnough(covered, stripe, *entry, vnode, turn)) return false;
-    submitted->after = std::max(submitted->after, entry->sequence);
-    RunRead(*request.row, entry->record, part, call, writer, &misses);
+  Call call = deps_.calls.Make(request.db, &submitted->lookups, turn);
+  call.pages = &pages;
+  call.events = deps_.events.ListenTo(&misses);
+  call.may_block = !request.multi;
+  if (request.multi) ReplyWriter(reply, request.protocol).Array(commands.size());
+  size_t room = request.reply_bytes_max;
+  for (const Request::Command& command : commands) {
+    const size_t begin = reply->size();
+    ReplyWriter writer(reply, command.protocol != 0 ? command.protocol : request.protocol, room);
+    call.db = command.db;
+    const bool is_read = command.row->kind == RowKind::kManyKeys
+                             ? ReadManyKeys(command, covered, call, writer, submitted, turn)
+                             : ReadEachKey(command, covered, call, writer, submitted, turn);
+    if (!is_read || pages.missed() != 0) return false;
+    room = writer.room();
+    writer.Finish();
+    // A client that is to wait reads behind the primary's writes in flight, which do not wake it.
+    if (BlockRequest::OfReply(std::string_view(*reply).substr(begin)).has_value()) return false;
   }
-  writer.Finish();
   deps_.events.TellEvents(misses, 0, turn.loop, turn.out);
   return true;
 }
 
-void OwnCopy::RunRead(const CommandRow& row, const Record& record, Args args, Call call,
-                      ReplyWriter& writer, KeyEvents* misses) const {
+bool OwnCopy::ReadEachKey(const Request::Command& command, Covered covered, const Call& call,
+                          ReplyWriter& writer, Submitted* submitted, const Turn& turn) {
+  const CommandRow& row = *command.row;
+  if (row.check != nullptr && !row.check(command.args, writer)) return true;
+  const KeyRange keys = KeysOf(row, command.args);
+  if (row.join == Join::kArray) writer.Array(keys.count);
+  int64_t found = 0;  // by EXISTS or TOUCH
+  for (size_t i = 0; i < keys.count && !writer.is_dropped(); ++i) {
+    const std::string_view part[] = {command.args[0], command.args[keys.At(i)]};
+    const Record* const record = FindCovered(command, part[1], covered, submitted, turn);
+    if (record == nullptr) return false;
+    if (row.join != Join::kSum) {
+      RunRead(row, *record, row.join == Join::kArray ? Args(part) : command.args, call, writer);
+      continue;
+    }
+    std::string reply;
+    ReplyWriter of_key(&reply, writer.protocol());
+    RunRead(row, *record, part, call, of_key);
+    found += reply == ":1\r\n" ? 1 : 0;
+  }
+  if (row.join == Join::kSum) writer.Integer(found);
+  return true;
+}
+
+bool OwnCopy::ReadManyKeys(const Request::Command& command, Covered covered, const Call& call,
+                           ReplyWriter& writer, Submitted* submitted, const Turn& turn) {
+  struct Input {
+    Input(std::string_view its_key, const Record& its_record, uint64_t now_ms)
+        : key(its_key), record(its_record), draft(record, now_ms) {}
+    std::string_view key;
+    Record record;
+    Draft draft;
+  };
+  const KeyRange keys = KeysOf(*command.row, command.args);
+  if (keys.count > kCombinedKeysMax) return false;
+  std::vector<Input> inputs;
+  inputs.reserve(keys.count);  // They must not move.
+  absl::InlinedVector<Draft*, 4> drafts;
+  for (size_t i = 0; i < keys.count; ++i) {
+    const std::string_view key = command.args[keys.At(i)];
+    auto input = std::ranges::find(inputs, key, &Input::key);
+    if (input == inputs.end()) {
+      const Record* const record = FindCovered(command, key, covered, submitted, turn);
+      if (record == nullptr) return false;
+      input = inputs.emplace(input, key, *record, call.now_ms);
+    }
+    drafts.push_back(&input->draft);
+  }
+  RunCommand(*command.row, command.args, drafts, call, writer);
+  return true;
+}
+
+const Record* OwnCopy::FindCovered(const Request::Command& command, std::string_view key,
+                                   Covered covered, Submitted* submitted, const Turn& turn) {
+  const uint32_t vnode = LocateKey(turn.topology(), key, command.db, &record_key_);
+  if (deps_.loader.IsLoading(record_key_)) return nullptr;
+  Stripe& stripe = deps_.stripes.OfVnode(vnode);
+  CachedRecord* const entry = FindWithDetail(
+      stripe, record_key_, NeedsOnlyHeader(*command.row) ? Detail::kOutline : Detail::kValue);
+  if (entry == nullptr) return nullptr;
+  if (!IsEnough(covered, stripe, *entry, vnode, turn) &&
+      !Sabotaged(deps_.settings.rules.cover_each_key))
+    return nullptr;
+  submitted->after = std::max(submitted->after, entry->sequence);
+  return &entry->record;
+}
+
+void OwnCopy::RunRead(const CommandRow& row, const Record& record, Args args, const Call& call,
+                      ReplyWriter& writer) const {
   if (row.kind == RowKind::kRecordRead) return row.read_record(record, args, call, writer);
   if (row.run != nullptr || NeedsMerge(record)) {
     // A record that is borrowed lasts only until a page is looked up.
@@ -240,12 +360,10 @@ void OwnCopy::RunRead(const CommandRow& row, const Record& record, Args args, Ca
     Draft draft(root, call.now_ms);
     if (!Sabotaged(deps_.settings.rules.merge_edits))
       MergeSiblings({args[KeysOf(row, args).first], call.db, &draft}, call);
-    call.events = deps_.events.ListenTo(misses);
     return RunOnKey(row, args, draft, call, false, writer);
   }
   const Version* newest = NewestLive(record, call.now_ms);
   const ValueView view = newest == nullptr ? ValueView() : ViewOf(*newest);
-  call.events = deps_.events.ListenTo(misses);
   ReadKey(row, newest == nullptr ? nullptr : &view, args, call, writer);
 }
 
@@ -254,8 +372,8 @@ bool OwnCopy::MayBeLeased(const CommandRow& row, const Consistency& consistency,
   const uint32_t replicas = turn.view->replicas();
   // A local write does not wait for leases.
   if (consistency.read.IsLocalQuorum() && turn.view->has_sites()) return false;
-  return deps_.settings.lease_ms != 0 && row.kind == RowKind::kRead &&
-         !consistency.read.IsLocal() && consistency.read.Of(replicas) == replicas / 2 + 1;
+  return deps_.settings.lease_ms != 0 && IsPlainRead(row) && !consistency.read.IsLocal() &&
+         consistency.read.Of(replicas) == replicas / 2 + 1;
 }
 
 bool OwnCopy::IsCovered(const Stripe& stripe, CachedRecord& entry, uint32_t vnode,
@@ -389,7 +507,8 @@ std::optional<JobResult> OwnCopy::AnswerWithoutPages(const Request& read, const 
   }
   ReplyWriter writer(&result.reply, read.protocol, read.reply_bytes_max);
   KeyEvents misses;
-  RunRead(*read.row, record, read.args, call, writer, &misses);
+  call.events = deps_.events.ListenTo(&misses);
+  RunRead(*read.row, record, read.args, call, writer);
   if (pages.has_value() && pages->missed() != 0) return {};
   writer.Finish();
   deps_.events.TellEvents(misses, 0, turn.loop, turn.out);
@@ -409,10 +528,11 @@ std::optional<JobResult> OwnCopy::AnswerWith(const Commands& read, const Record&
   NodePages pages(deps_.calls.pages(), turn.topology(), turn.now_ms, choices, FinderIn(stripe));
   pages.set_fuel_max(fuel_max);
   call.pages = &pages;
+  call.events = deps_.events.ListenTo(&misses);
   {
     std::unique_lock lock(stripe.mutex(), std::defer_lock);
     if (command.row->run != nullptr || NeedsMerge(record)) lock.lock();
-    RunRead(*command.row, record, command.args.args(), call, writer, &misses);
+    RunRead(*command.row, record, command.args.args(), call, writer);
   }
   if (pages.is_long()) return {};
   writer.Finish();

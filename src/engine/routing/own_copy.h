@@ -1,12 +1,18 @@
 // Answers what needs no other node and no disk, from this node's copy in memory: a read that a
 // lease covers or that asks for one replica, and a write where there is no other replica.
 //
+// Reads of several keys, and compounds that only read, run under the locks of all their stripes.
+// They see one moment if a lease covers each key: no write of such a key has been answered or shown
+// to anybody without this node, and no lease covers a key while a transaction that writes it may be
+// decided. Pages need no lease, as their parents name their hashes.
+//
 // Owned by its loop.
 #ifndef KINDRED_ROUTING_OWN_COPY_H_
 #define KINDRED_ROUTING_OWN_COPY_H_
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -53,6 +59,9 @@ class OwnCopy {
   // False: the request needs the slow path, and the caller must discard what was added to `reply`.
   bool Answer(const Request& request, KeyRange keys, std::string* reply, Submitted* submitted,
               const Turn& turn);
+
+  // The same for a compound. REQUIRES: each of its commands is answered by its handler alone.
+  std::optional<JobResult> AnswerCompound(const Request& compound, const Turn& turn);
 
   // The same for a part of a command on several keys, which has only its own.
   std::optional<JobResult> AnswerPart(const Request& part, const Turn& turn);
@@ -116,12 +125,21 @@ class OwnCopy {
                  ReplyWriter& writer, Submitted* submitted, KeyEvents* misses, const Turn& turn);
   bool IsEnough(Covered covered, const Stripe& stripe, CachedRecord& entry, uint32_t vnode,
                 const Turn& turn) const;
-  bool ReadTogether(const Request& request, KeyRange keys, Covered covered, std::string* reply,
-                    Submitted* submitted, const Turn& turn);
-  // `misses`: keys that are not there; they are told when the command has been answered, as it may
-  // have to begin anew for another key of it.
-  void RunRead(const CommandRow& row, const Record& record, Args args, Call call,
-               ReplyWriter& writer, KeyEvents* misses) const;
+  Covered CoveredTogetherBy(const Turn& turn) const;
+  bool ReadTogether(const Request& request, std::span<const Request::Command> commands,
+                    Covered covered, std::string* reply, Submitted* submitted, const Turn& turn);
+  // REQUIRES, for these three: the locks of the keys' stripes.
+  bool ReadEachKey(const Request::Command& command, Covered covered, const Call& call,
+                   ReplyWriter& writer, Submitted* submitted, const Turn& turn);
+  bool ReadManyKeys(const Request::Command& command, Covered covered, const Call& call,
+                    ReplyWriter& writer, Submitted* submitted, const Turn& turn);
+  // Good until the next look-up. Null: the key is not covered.
+  const Record* FindCovered(const Request::Command& command, std::string_view key, Covered covered,
+                            Submitted* submitted, const Turn& turn);
+  // `call.events` gets the keys that are not there. They are told when the command has been
+  // answered, as it may have to begin anew for another key of it.
+  void RunRead(const CommandRow& row, const Record& record, Args args, const Call& call,
+               ReplyWriter& writer) const;
 
   const Deps deps_;
   uint64_t last_seed_ = 0;

@@ -12,6 +12,12 @@ namespace {
 // Roots differ while a write is on its way, and a busy vnode may need many tries.
 constexpr uint64_t kAskAgainStepMs = 20;
 constexpr uint64_t kAskAgainMsMax = 1000;
+// Misses in so many vnodes within this time start a sweep, and the next starts no sooner.
+constexpr size_t kMissesForSweep = 8;
+constexpr uint64_t kSweepEveryMs = 2000;
+// The first pass may only make the primaries get their grants, and any may meet a write.
+constexpr uint32_t kSweepPasses = 3;
+constexpr uint32_t kSweptPerTick = 128;
 
 }  // namespace
 
@@ -50,11 +56,42 @@ std::optional<uint64_t> StepJoiner::RootOf(uint32_t vnode, const Turn& turn) {
   return deps_.stripes.OfVnode(vnode).RootOf(turn.topology().SlotsOf(vnode));
 }
 
+bool StepJoiner::MayAsk(uint32_t vnode, const Turn& turn) const {
+  const PeerList& vouchers = turn.view->VouchersOf(vnode);
+  return vouchers.size() == 1 && turn.view->link_up(vouchers.front()) &&
+         !deps_.generations.IsWhole(vnode);
+}
+
 void StepJoiner::WantWhole(uint32_t vnode, const Turn& turn) {
+  if (!MayAsk(vnode, turn)) return;
+  NoteMiss(vnode, turn);
+  AskForRoot(vnode, turn);
+}
+
+void StepJoiner::NoteMiss(uint32_t vnode, const Turn& turn) {
+  if (turn.now_ms < sweep_.again_ms || deps_.settings.lease_ms == 0) return;
+  if (turn.now_ms >= missed_until_ms_) {
+    missed_.clear();
+    missed_until_ms_ = turn.now_ms + kSweepEveryMs;
+  }
+  if (std::ranges::count(missed_, vnode) == 0) missed_.push_back(vnode);
+  if (missed_.size() < kMissesForSweep) return;
+  // Each loop begins elsewhere, and skips what the others have validated.
+  sweep_ = {vnode, kSweepPasses * turn.topology().vnode_count(), turn.now_ms + kSweepEveryMs};
+}
+
+void StepJoiner::OnTick(const Turn& turn) {
+  for (uint32_t i = 0; i < kSweptPerTick && sweep_.left > 0; ++i, --sweep_.left) {
+    const uint32_t vnode = sweep_.vnode = (sweep_.vnode + 1) % turn.topology().vnode_count();
+    if (!MayAsk(vnode, turn)) continue;
+    std::lock_guard lock(deps_.stripes.OfVnode(vnode).mutex());
+    AskForRoot(vnode, turn);
+  }
+}
+
+void StepJoiner::AskForRoot(uint32_t vnode, const Turn& turn) {
   SLOW_CHECK(deps_.stripes.OfVnode(vnode).mutex().IsHeld());
   const PeerList& vouchers = turn.view->VouchersOf(vnode);
-  const bool may_ask = vouchers.size() == 1 && turn.view->link_up(vouchers.front());
-  if (!may_ask || deps_.generations.IsWhole(vnode)) return;
   Asked& asked = asked_[vnode];
   if (turn.now_ms < asked.again_ms) return;
   asked.again_ms = turn.now_ms + turn.view->round_trip_ms(vouchers.front()) +

@@ -2,7 +2,11 @@
 // lease. One record is validated when a quorum read finds it equal. A whole vnode is validated when
 // its Merkle root equals that of the vouching replica, which also covers absent and uncached keys.
 //
-// Owned by its loop. All methods but OnAsk and OnTell: REQUIRES: the lock of the vnode's stripe.
+// Once reads have missed in several vnodes, as after a start or a failover, all vnodes are
+// validated in the background. That *sweep* shares its messages and syncs among many vnodes, while
+// each would otherwise cost some reads a round trip.
+//
+// Owned by its loop. Tell, Joins and WantWhole: REQUIRES: the lock of the vnode's stripe.
 #ifndef KINDRED_ROUTING_STEP_JOINER_H_
 #define KINDRED_ROUTING_STEP_JOINER_H_
 
@@ -12,6 +16,7 @@
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/container/inlined_vector.h"
 #include "primary/primaries.h"
 #include "replica/changes.h"
 #include "request/settings.h"
@@ -47,6 +52,7 @@ class StepJoiner {
   void WantWhole(uint32_t vnode, const Turn& turn);
   void OnAsk(Peer from, LinkId link, const StepAsk& ask, const Turn& turn);
   void OnTell(Peer from, const StepTell& tell, const Turn& turn);
+  void OnTick(const Turn& turn);
 
  private:
   struct Asked {
@@ -57,10 +63,20 @@ class StepJoiner {
   };
 
   std::optional<uint64_t> RootOf(uint32_t vnode, const Turn& turn);
+  bool MayAsk(uint32_t vnode, const Turn& turn) const;
+  void AskForRoot(uint32_t vnode, const Turn& turn);
+  void NoteMiss(uint32_t vnode, const Turn& turn);
 
   const Deps deps_;
   uint64_t last_id_ = 0;
   absl::flat_hash_map<uint32_t, Asked> asked_;  // by vnode
+  absl::InlinedVector<uint32_t, 8> missed_;     // the vnodes in which reads have missed lately,
+  uint64_t missed_until_ms_ = 0;                // and when they are forgotten
+  struct {
+    uint32_t vnode = 0;  // the last that it has looked at
+    uint32_t left = 0;   // vnodes, of all its passes
+    uint64_t again_ms = 0;
+  } sweep_;
 };
 
 }  // namespace kindred

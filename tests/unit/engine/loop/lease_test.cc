@@ -90,14 +90,36 @@ TEST_F(HeldLease, IsOneOfThePeerWhoVouches) {
   EXPECT_FALSE(IsCovered(other));
 }
 
+TEST_F(HeldLease, IsAskedForAfterAPauseWithThoseThatWereUsedAlong) {
+  const std::string other = KeyOf(kNear);
+  PutInStep(other);
+  Pass(1);
+  EXPECT_TRUE(IsCovered(key_) && IsCovered(other));
+  Pass(1000);
+  IsCovered(key_);
+  const Questions both = EndTurn();
+  EXPECT_EQ(both.size(), 2u);
+  for (const auto& [peer, ask] : both) Lend(peer, ask.id);
+  Pass(1000);
+  IsCovered(key_);
+  EXPECT_EQ(EndTurn().size(), 1u) << "the other one was not used";
+}
+
 TEST_F(HeldLease, LeavesOutClosedVnodes) {
   Pass(21);
   Lease lease = LeaseOf(kFar, AskAgain().id);
   lease.closed = {VnodeOf(key_)};
   Send(kFar, lease);
-  EXPECT_FALSE(IsCovered(key_));
+  EXPECT_TRUE(IsCovered(key_)) << "by the earlier lease";
   EXPECT_FALSE(node_->WantsEndTurn());
   Pass(5);
+  lease.id = AskAgain().id;
+  Send(kFar, lease);
+  Pass(3);
+  EXPECT_TRUE(IsCovered(key_));
+  Pass(1);
+  EXPECT_FALSE(IsCovered(key_)) << "neither renewal has extended that";
+  Pass(1);
   Lend(kFar, AskAgain().id);
   EXPECT_TRUE(IsCovered(key_)) << "as soon as the other gives it without that";
 }
