@@ -397,6 +397,16 @@ TEST(WideReads, AScanUnderLeasesAsksNobodyAndSeesAllWrites) {
   EXPECT_EQ(asks, 0U);
 }
 
+TEST(WideReads, ShortScansThatAreFrequentComeUnderLeases) {
+  ScannedKeys world(1, 3, {});
+  for (size_t i = 0; i < 300; ++i) world.Run(1, {"randomkey"});
+  size_t asks = 0;
+  world.on_message = [&asks](const Message& each) { asks += each.GetIf<ScanAsk>() ? 1 : 0; };
+  for (size_t i = 0; i < 100; ++i)
+    EXPECT_TRUE(world.names.contains(world.Run(1, {"randomkey"}).text));
+  EXPECT_LT(asks, 10U);
+}
+
 TEST(WideReads, ACursorGoesOnAtAnyNode) {
   for (const size_t nodes : {3, 5}) {
     ScannedKeys world(nodes, nodes, {});

@@ -113,15 +113,6 @@ absl::StatusOr<RedisClient> ConnectForSave(RocksStore& store, Loop& loop) {
   return ConnectInternally(loop);
 }
 
-uint64_t WriteCommandsOf(Server& server) {
-  uint64_t writes = 0;
-  for (const CommandTotals& each : server.command_statistics().totals_since_start()) {
-    if ((each.row->flags & kFlagWrite) != 0)
-      writes += each.outcomes[static_cast<size_t>(CommandOutcome::kOk)];
-  }
-  return writes;
-}
-
 uint32_t LoopCount(const Config& config) {
   const auto asked = static_cast<uint32_t>(config.GetNumber("threads"));
   return asked > 0 ? asked : DefaultThreads(UsableCores(), MeasureProcess().memory_limit_bytes);
@@ -271,10 +262,11 @@ void ServerProcess::MakeServer(uint32_t loops) {
   host_ = std::make_unique<ProcessHost>(*store_, tls_, *peer_tls_, memory_, joins_);
   server_ = std::make_unique<Server>(SessionCommandFamilies(), config_, *shared_, *host_,
                                      std::move(process));
-  saver_ = std::make_unique<BackgroundSaver>(BackgroundSaver::Deps{
-      config_.GetText("dir"), config_.GetText("dbfilename"),
-      [this] { return ConnectForSave(*store_, *loops_.back()); },
-      [this] { return store_->RoomBytes(); }, [this] { return WriteCommandsOf(*server_); }});
+  saver_ = std::make_unique<BackgroundSaver>(
+      BackgroundSaver::Deps{config_.GetText("dir"), config_.GetText("dbfilename"),
+                            [this] { return ConnectForSave(*store_, *loops_.back()); },
+                            [this] { return store_->RoomBytes(); },
+                            [this] { return server_->command_statistics().CountWrites(); }});
   server_->set_saver(saver_.get());
   migrator_ = std::make_unique<KeyMigrator>([this] { return ConnectInternally(*loops_.back()); });
   server_->migrate = std::bind_front(&KeyMigrator::Start, migrator_.get());
@@ -293,10 +285,11 @@ void ServerProcess::StartLoops() {
                                std::span<const uint8_t> omits_bodies) {
     return store_->TryLoad(keys, values, omits_bodies);
   };
+  const auto try_scan = [this](const ScanRequest& request) { return store_->TryScan(request); };
   const auto new_async_loads = [this] { return store_->NewAsyncLoads(); };
-  const Loop::Deps deps{*server_,        *shared_,  *store_,          try_load,
-                        new_async_loads, *workers_, *script_workers_, handshake_,
-                        *peer_trust_,    tls_,      *peer_tls_};
+  const Loop::Deps deps{*server_,   *shared_,        *store_,   try_load,
+                        try_scan,   new_async_loads, *workers_, *script_workers_,
+                        handshake_, *peer_trust_,    tls_,      *peer_tls_};
   for (uint32_t i = 0; i < loops; ++i) {
     loops_.push_back(std::make_unique<Loop>(deps, i, loops, RandomSeed()));
   }

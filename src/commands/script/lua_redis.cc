@@ -1,10 +1,10 @@
 #include "script/lua_redis.h"
 
-#include <deque>
+#include <forward_list>
 #include <string>
 #include <string_view>
-#include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "command/redis_version.h"
 #include "lua/api.h"
 #include "script/lua_values.h"
@@ -31,7 +31,7 @@ class CalledArgs {
     size_t bytes = 0;
     for (int i = 1; i <= count; ++i) {
       if (lua_type(lua, i) == LUA_TNUMBER) {
-        words_.push_back(numbers_.emplace_back(NumberText(lua_tonumber(lua, i))));
+        words_.push_back(numbers_.emplace_front(NumberText(lua_tonumber(lua, i))));
         continue;
       }
       size_t length = 0;
@@ -51,8 +51,8 @@ class CalledArgs {
   Args args() const { return words_; }
 
  private:
-  std::deque<std::string> numbers_;
-  std::vector<std::string_view> words_;
+  std::forward_list<std::string> numbers_;
+  absl::InlinedVector<std::string_view, 8> words_;
 };
 
 // Pushes the reply. False: it is an error.

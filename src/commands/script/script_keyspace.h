@@ -13,11 +13,11 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <set>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "absl/container/btree_set.h"
 #include "absl/container/flat_hash_set.h"
 #include "base/random.h"
 #include "command/scan_options.h"
@@ -53,7 +53,7 @@ class ScriptKeyspace {
   struct View {
     const KeyFilter* filter = nullptr;
     const KeyListing* listing = nullptr;
-    std::set<std::pair<uint64_t, std::string_view>> keys;
+    absl::btree_set<std::pair<uint64_t, std::string_view>> keys;
     // RANDOMKEY draws from these. A deleted key stays here until it is drawn.
     std::vector<std::pair<uint64_t, std::string_view>> pool;
     size_t draws = 0;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/container/inlined_vector.h"
 #include "command/handler_tools.h"
 #include "command/run_command.h"
 #include "command/unblocking.h"
@@ -15,8 +16,10 @@ namespace {
 constexpr size_t kPendingBytesMax = size_t{512} << 20;
 constexpr std::string_view kNoScriptMemory = "ERR not enough memory for this command in a script";
 
+using Drafts = absl::InlinedVector<Draft*, 4>;
+
 // A key that is named twice counts once.
-size_t ChangeBytesOf(std::vector<Draft*> drafts) {
+size_t ChangeBytesOf(Drafts drafts) {
   std::ranges::sort(drafts);
   drafts.erase(std::unique(drafts.begin(), drafts.end()), drafts.end());
   size_t bytes = 0;
@@ -145,8 +148,8 @@ void ScriptRun::RunOnKeys(const CommandRow& row, Args args, ReplyWriter& reply) 
   if (row.db_of_key != nullptr && !row.check(args, reply)) return;
   const KeyRange range = KeysOf(row, args);
   if (range.count == 0) return reply.Error(kSyntax);
-  std::vector<Draft*> drafts;
-  std::vector<KeyDraft> keys;  // only where the keyspace has to follow them
+  Drafts drafts;
+  absl::InlinedVector<KeyDraft, 2> keys;  // only where the keyspace has to follow them
   for (size_t i = 0; i < range.count; ++i) {
     const uint8_t db = StoredDbOfKey(row, args, i, call_.db, call_.databases());
     const KeyDraft key = DraftOf(args[range.At(i)], db, NeedsValue(row, args, i));

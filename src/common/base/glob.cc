@@ -46,6 +46,8 @@ Element MatchClass(std::string_view pattern, char c, bool ignore_case) {
   return {.matches = found != negated, .size = size};
 }
 
+bool IsLiteral(char c) { return c != '*' && c != '?' && c != '[' && c != '\\'; }
+
 Element MatchElement(std::string_view pattern, char c, bool ignore_case) {
   switch (pattern[0]) {
     case '?':
@@ -74,6 +76,7 @@ bool GlobMatch(std::string_view pattern, std::string_view text, bool ignore_case
   while (t < text.size()) {
     if (p < pattern.size() && pattern[p] == '*') {
       after_star = ++p;
+      if (p == pattern.size()) return true;
       star_end = t;
       continue;
     }
@@ -87,7 +90,12 @@ bool GlobMatch(std::string_view pattern, std::string_view text, bool ignore_case
     }
     if (after_star == std::string_view::npos) return false;
     p = after_star;
-    t = ++star_end;
+    ++star_end;
+    // The star also takes what the literal after it cannot match.
+    if (!ignore_case && IsLiteral(pattern[p])) {
+      while (star_end < text.size() && text[star_end] != pattern[p]) ++star_end;
+    }
+    t = star_end;
   }
   return pattern.find_first_not_of('*', p) == std::string_view::npos;
 }

@@ -114,7 +114,7 @@ void CompoundExecutor::RunHere(const Turn& turn) {
   group.is_abandoned = is_abandoned_;
   group.client_loop = turn.loop;
   group.consistency.strict = true;  // guarded writes need a base from a strict quorum
-  if (turn.view->is_alone())
+  if (turn.view->is_alone() && !needs_->locks_keys)
     return std::make_shared<LockedRun>(deps_.locked_run, std::move(group), turn)->Run(turn);
   GroupQueue::Locks locks = LocksOf(group, deps_.settings.rules);
   deps_.transactions.Add(std::move(group), std::move(locks), turn);

@@ -57,16 +57,28 @@ Computation::Computation(const Deps& deps, std::span<const Job> jobs, const Grou
   }
 }
 
-void Computation::Run(const CachedRecords& entries) {
+void Computation::Run(const CachedRecords& entries, const Discoverer& discoverer) {
   SharedDrafts drafts(deps_.settings.rules, runs_.front()->call.now_ms);
   for (size_t i = 0; i < entries.size(); ++i) drafts.Add(keys_->keys[i], entries[i]->record);
+  DiscoverBy(discoverer, drafts);
   RunOn(drafts, true);
 }
 
 void Computation::Run(const std::vector<Record>& records, const Discoverer& discoverer) {
   SharedDrafts drafts(deps_.settings.rules, runs_.front()->call.now_ms);
   for (size_t i = 0; i < records.size(); ++i) drafts.Add(keys_->keys[i], records[i]);
-  const auto discover = [&](std::string_view name, uint8_t db) {
+  DiscoverBy(discoverer, drafts);
+  absl::flat_hash_set<const Record*> outlines;
+  for (const size_t key : outlines_) outlines.insert(&records[key]);
+  for (const auto& run : runs_)
+    run->script.is_outline = [&outlines](const Record& each) { return outlines.contains(&each); };
+  RunOn(drafts, false);
+  for (const auto& run : runs_) run->script.is_outline = nullptr;
+}
+
+void Computation::DiscoverBy(const Discoverer& discoverer, SharedDrafts& drafts) {
+  if (discoverer == nullptr) return;
+  drafts.discover = [this, &discoverer, &drafts](std::string_view name, uint8_t db) {
     Discovered next{{std::string(name), db}, {}, {}};
     LocateKey(view_->topology(), name, db, &next.record_key);
     std::optional<Record> record = discoverer(job_, next.key, next.record_key);
@@ -75,13 +87,6 @@ void Computation::Run(const std::vector<Record>& records, const Discoverer& disc
     const Discovered& added = discovered_.emplace_back(std::move(next));
     drafts.Add(added.record_key, added.record);
   };
-  if (discoverer != nullptr) drafts.discover = discover;
-  absl::flat_hash_set<const Record*> outlines;
-  for (const size_t key : outlines_) outlines.insert(&records[key]);
-  for (const auto& run : runs_)
-    run->script.is_outline = [&outlines](const Record& each) { return outlines.contains(&each); };
-  RunOn(drafts, false);
-  for (const auto& run : runs_) run->script.is_outline = nullptr;
 }
 
 void Computation::RunOnWorker(std::vector<Record> records, Waits& waits, Waits::Then then,

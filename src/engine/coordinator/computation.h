@@ -73,7 +73,7 @@ class Computation : public std::enable_shared_from_this<Computation> {
   void set_outlines(std::vector<size_t> keys) { outlines_ = std::move(keys); }
 
   // Runs the jobs on the keys' records, which are in the order of the keys.
-  void Run(const CachedRecords& entries);
+  void Run(const CachedRecords& entries, const Discoverer& discoverer = {});
   void Run(const std::vector<Record>& records, const Discoverer& discoverer = {});
   // The same, for jobs that would block the loop for too long.
   // REQUIRES: a slow script is the only job.
@@ -118,6 +118,7 @@ class Computation : public std::enable_shared_from_this<Computation> {
     std::string reply;
   };
 
+  void DiscoverBy(const Discoverer& discoverer, SharedDrafts& drafts);
   // `is_locked`: the caller holds the locks of the keys' stripes.
   void RunOn(SharedDrafts& drafts, bool is_locked);
   NodePages::Lookup FindPage(SharedDrafts& drafts, const std::string& record_key, uint32_t vnode,

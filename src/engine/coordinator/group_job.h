@@ -9,6 +9,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/container/btree_set.h"
 #include "absl/container/flat_hash_map.h"
@@ -29,6 +30,7 @@ struct ScriptNeeds {
   bool is_slow = false;       // its scripts would block the loop for too long
   bool is_long = false;       // the same of commands without scripts (request/long_run.h)
   bool stays_locked = false;  // a LockedRun's keys changed while a worker ran it
+  bool locks_keys = false;    // they keep changing under a slow script, so it is a transaction
   std::shared_ptr<ScriptQueries> queries;  // null: they have asked none
   bool no_wait = false;                    // see Request
   bool is_full = false;                    // the primary of a key that they write is at maxmemory
@@ -75,6 +77,7 @@ class GroupKeys {
   GroupKeys(std::span<const Job> jobs, const Topology& topology);
 
   void Add(const MissingInputs::Key& key, const Topology& topology);
+  void AddNew(std::string record_key) { all_->keys.push_back(std::move(record_key)); }
   std::optional<size_t> Find(std::string_view record_key);
 
   size_t size() const { return all_->keys.size(); }

@@ -20,6 +20,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -81,13 +82,14 @@ class Keyspace {
  private:
   // What the pages of a step say of a key.
   struct Copies {
-    Record merged;  // of the stored records
+    ScanTell::Item* merged = nullptr;  // in the job's pages: the key, and its stored records
     uint32_t count = 0;
     bool differ = false;      // in their newest version
     bool is_unknown = false;  // a replica cannot tell what is committed
     std::vector<Record> undecided;
 
-    void Add(Record&& stored);
+    // `record` may be that of `merged`, and is used up otherwise.
+    void Add(Record& record, bool is_stored);
   };
   // A command that is not answered yet.
   struct Job {
@@ -109,15 +111,16 @@ class Keyspace {
 
     // Scans. Positions in the ring are record keys.
     std::string pattern = "*";
-    std::string type;                     // empty: any
-    std::string from, end;                // what is left to be read
-    std::string until;                    // how far this step asks for it,
-    std::string known;                    // and how far the shortest page reaches
-    std::map<std::string, Copies> items;  // the merged pages
-    std::map<Peer, std::string> vnodes;   // that this step asks each for: see ScanAsk
-    uint32_t vnodes_min = 1;              // of a step; it grows while pages stay short
-    std::vector<std::string> keys;
-    size_t key_bytes = 0;
+    std::string type;                    // empty: any
+    std::string from, end;               // what is left to be read
+    std::string until;                   // how far this step asks for it,
+    std::string known;                   // and how far the shortest page reaches
+    std::map<Peer, ScanTell> pages;      // of this step,
+    std::vector<Copies> items;           // and what they say, in the order of the keys
+    std::map<Peer, std::string> vnodes;  // that this step asks each for: see ScanAsk
+    uint32_t vnodes_min = 1;             // of a step; it grows while pages stay short
+    uint32_t keys = 0;                   // that were found,
+    std::string listed;                  // and their bulk strings; of RANDOMKEY one of them
     size_t reply_bytes_max = kNoReplyLimit;
     uint32_t keys_max = UINT32_MAX;  // a call ends with this many keys,
     uint32_t look_max = UINT32_MAX;  // or after examining this many entries
@@ -130,11 +133,11 @@ class Keyspace {
     bool is_local = false;           // at LOCAL_QUORUM
     bool lists_doubtful = false;     // see Request
     Level level = Level::Quorum();
-    uint32_t need = 0;                     // replicas that this step has to read
-    bool is_leased = false;                // it reads this node's copy alone
-    bool confirms = false;                 // only what is committed is listed
-    std::vector<std::string> unconfirmed;  // keys of the step that are yet to be read,
-    size_t reads = 0;                      // and those in flight
+    uint32_t need = 0;                // replicas that this step has to read
+    bool is_leased = false;           // it reads this node's copy alone
+    bool confirms = false;            // only what is committed is listed
+    std::vector<size_t> unconfirmed;  // items that are yet to be read,
+    size_t reads = 0;                 // and those in flight
 
     bool has_asked_replicas = false;  // of a count: the primaries come next
 
@@ -174,6 +177,22 @@ class Keyspace {
     std::vector<UndecidedGroup> groups = {};  // also those of earlier primaries
     std::shared_ptr<std::set<std::string>> uncommitted = std::make_shared<std::set<std::string>>();
   };
+  // Whom a count asks for which vnodes, by one view.
+  struct Counters {
+    using Vnodes = std::map<Peer, std::vector<uint32_t>>;
+    uint64_t view_version = 0;
+    std::optional<Vnodes> primaries;  // see VnodesByCounter
+    Vnodes other_replicas;
+  };
+  // At least the slots in which a database has live keys.
+  struct Occupied {
+    uint8_t db = 0;
+    SlotSet slots = {};
+    std::vector<uint64_t> changes = {};  // KeyCounts::occupancy_changes, by stripe
+    bool has_changed = false;            // since then, so it may have too many
+
+    void Add(uint32_t stripe, const KeyCounts& counts);
+  };
 
   void Next(Job& job, const Turn& turn);
   void Begin(Job& job, const Turn& turn);
@@ -203,23 +222,26 @@ class Keyspace {
   void OnScanned(const AskedPage& asked, Page read, const Turn& turn);
   void SendPage(LinkId link, PendingPage page, const Turn& turn);
   void OnPages(Job& job, std::map<Peer, ScanTell>&& pages, const Turn& turn);
-  void MergePage(Job& job, Peer from, ScanTell&& tell, const Turn& turn) const;
+  void MergePages(Job& job, const Turn& turn) const;
   bool IsListed(const Job& job, std::string_view key, const Record& record, const Turn& turn) const;
-  bool IsCommitted(const Job& job, std::string_view key, const Copies& copies,
-                   const Turn& turn) const;
-  bool IsCertain(const Job& job, std::string_view key, const Copies& copies,
-                 const Turn& turn) const;
+  bool IsCommitted(const Job& job, const Copies& copies, const Turn& turn) const;
+  bool IsCertain(const Job& job, const Copies& copies, const Turn& turn) const;
   void Confirm(Job& job, const Turn& turn);
-  void ReadKey(const Job& job, const std::string& key, const Turn& turn);
+  void ReadKey(const Job& job, size_t item, const Turn& turn);
   bool DrawsAgainInSlot(Job& job);
+  void ValidateAhead(const Job& job, const Turn& turn);
   void GoOnWithScan(Job& job, const Turn& turn);
   std::string TakeKeys(Job& job, const Turn& turn);
+  void List(Job& job, std::string_view record_key);
   void FinishScan(Job& job, const Turn& turn);
 
   const Deps deps_;
   Random random_;
   std::map<uint64_t, Job> jobs_;
   std::vector<AskedCount> asked_counts_;
+  std::optional<Counters> counters_;
+  Occupied occupied_;
+  uint64_t asking_steps_ = 0;  // of scans, which have had to ask other nodes
 };
 
 template <typename Answer>

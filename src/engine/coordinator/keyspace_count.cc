@@ -66,32 +66,34 @@ bool IsKept(const Guarded& group, Stripes& stripes, const ClusterView& view) {
 // the second case nobody is asked, and the next tick tries again.
 void Keyspace::Count(Job& job, const Turn& turn) {
   const ClusterView& view = *turn.view;
-  auto vnodes = VnodesByCounter(view);
-  if (!vnodes.has_value()) return Fail(job, turn);
+  if (!counters_.has_value() || counters_->view_version != view.version())
+    counters_ = Counters{view.version(), VnodesByCounter(view), VnodesByOtherReplica(view)};
+  if (!counters_->primaries.has_value()) return Fail(job, turn);
   const bool is_exact = CountsCommitted(job.level, view);
-  if (is_exact && !Sabotaged(deps_.settings.rules.distrust_totals)) {
+  const auto is_early = [&view](Peer peer) { return CountsTooEarly(peer, view); };
+  const bool is_in_doubt = !view.are_all_alive() || std::ranges::any_of(view.members(), is_early);
+  if (is_exact && is_in_doubt && !Sabotaged(deps_.settings.rules.distrust_totals)) {
     bool waits = false;
     for (uint32_t vnode = 0; vnode < view.topology().vnode_count(); ++vnode) {
       if (!job.Includes(vnode, view)) continue;
       const ReplicaSet& replicas = view.ReplicasOf(vnode);
       if (!view.are_all_alive() && !replicas.IsMajority(view.AliveOf(replicas)))
         return Fail(job, turn);
-      waits = waits || CountsTooEarly(view.PrimaryOf(vnode), view);
+      waits = waits || is_early(view.PrimaryOf(vnode));
     }
     if (waits) return BeginLater(job);
   }
   const bool tells_exact = is_exact && view.peer_version() >= kExactKeyspaceVersion;
   if (!tells_exact || job.cluster_face || view.replicas() == 1) job.has_asked_replicas = true;
-  if (job.cluster_face && view.has_left()) (*vnodes)[kSelf].clear();
-  if (!job.has_asked_replicas) vnodes = VnodesByOtherReplica(view);
+  auto vnodes = job.has_asked_replicas ? *counters_->primaries : counters_->other_replicas;
+  if (job.cluster_face && view.has_left()) vnodes[kSelf].clear();
   Round<CountTell> round{{.peers = {kSelf}}};
-  for (auto& [peer, list] : *vnodes) {
+  for (auto& [peer, list] : vnodes) {
     if (peer == kSelf) continue;
     if (job.cluster_face) std::erase_if(list, [&](uint32_t vnode) { return !job.IsExtra(vnode); });
     if (!list.empty()) round.terms.peers.insert(peer);
   }
-  round.question = [of = *std::move(vnodes), is_exact, tells_exact](Peer peer,
-                                                                    uint64_t id) mutable {
+  round.question = [of = std::move(vnodes), is_exact, tells_exact](Peer peer, uint64_t id) mutable {
     return CountAsk{id, std::move(of[peer]), peer == kSelf ? is_exact : tells_exact};
   };
   Step(job, std::move(round), &Keyspace::OnCounts, turn);

@@ -9,18 +9,21 @@
 #include <utility>
 
 #include "absl/container/flat_hash_set.h"
+#include "base/check.h"
 #include "base/glob.h"
 #include "base/number.h"
 #include "causal/collection_head.h"
 #include "command/handler_tools.h"
 #include "command/scan_options.h"
 #include "coordinator/keyspace.h"
+#include "loop/read_page.h"
 #include "replica/stored_entries.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
 #include "resp/errors.h"
 #include "routing/key_reader.h"
 #include "routing/own_copy.h"
+#include "store/header.h"
 #include "store/keys.h"
 #include "topology/slot.h"
 #include "value/type.h"
@@ -33,8 +36,7 @@ constexpr uint32_t kPageEntries = 500;       // until so many of them are sent,
 constexpr uint32_t kPageEntriesMax = 10000;  // or so many are read
 constexpr size_t kSentPatternBytesMax = 1024;  // a longer one is matched by the coordinator alone
 constexpr uint64_t kScanMs = 10;  // so long a SCAN looks for as many keys as it was asked for
-constexpr size_t kBulkOverheadBytes = 6;  // of a key in a reply, at least
-constexpr uint32_t kSample = 8;           // so many entries RANDOMKEY draws from, if it can
+constexpr uint32_t kSample = 8;   // so many entries RANDOMKEY draws from, if it can
 
 constexpr size_t kScanReadsMax = 128;  // that a scan reads at a time
 
@@ -45,6 +47,8 @@ constexpr uint32_t kLeasedVnodesPerEntry = 2;  // of a page: bounds the leases o
 constexpr uint32_t kVnodesValidatedAhead = 32;
 constexpr size_t kDensePageKeysMin = 8;
 constexpr size_t kDenseVnodeKeysMin = 3;
+// So does any scan, after so many steps have asked other nodes.
+constexpr uint64_t kAskingStepsPerValidation = 8;
 
 // A cursor is a place: the slot and, below it, the 32 bits of the place hash.
 constexpr uint64_t CursorAt(uint64_t slot) { return slot << 32; }
@@ -72,8 +76,15 @@ void DropValues(Record* record) {
     std::string head;
     ByteWriter out(&head);
     if (IsCollection(version.kind)) CollectionHead::Of(version).Encode(out);
-    version.payload = std::move(head);
+    version.payload.Assign(head);
   }
+}
+
+// HeaderOfEntry(entry).outline(), without its copies.
+void DecodeOutline(const Entry& entry, Record* record) {
+  ByteReader in(HasHeader(entry.value) ? ContentOfHeader(entry.value) : entry.value);
+  const bool is_record = Record::Decode(in, record);
+  CHECK(is_record);  // the store has decoded the same bytes
 }
 
 size_t BytesOfVnodes(uint32_t count) { return (count + 7) / 8; }
@@ -162,10 +173,28 @@ Dot NewestDotOf(const Record& record) {
 
 }  // namespace
 
-void Keyspace::Copies::Add(Record&& stored) {
-  if (count++ > 0 && NewestDotOf(stored) != NewestDotOf(merged)) differ = true;
-  if (!merged.empty()) stored = Merge(merged, stored);
-  merged = std::move(stored);
+void Keyspace::Copies::Add(Record& record, bool is_stored) {
+  if (!is_stored) {
+    is_unknown = is_unknown || record.empty();
+    if (!record.empty()) undecided.push_back(std::exchange(record, {}));
+    return;
+  }
+  Record& stored = merged->record;
+  if (count++ > 0 && NewestDotOf(record) != NewestDotOf(stored)) differ = true;
+  if (&record != &stored && record != stored) stored = Merge(stored, record);
+}
+
+void Keyspace::Occupied::Add(uint32_t stripe, const KeyCounts& counts) {
+  if (stripe == changes.size()) {
+    changes.push_back(counts.occupancy_changes());
+  } else if (changes[stripe] == counts.occupancy_changes()) {
+    return;
+  } else {
+    has_changed = true;
+  }
+  for (uint8_t each = 0; each < kDatabases; ++each) {
+    if (each == db || db == ScanAsk::kEveryDb) counts.AddOccupied(each, &slots);
+  }
 }
 
 bool Keyspace::ReadArguments(const Request& request, Job* job) {
@@ -211,7 +240,7 @@ bool Keyspace::ReadArguments(const Request& request, Job* job) {
   job->type = std::string(options.type);
   // Twice what is wanted, because some entries may be deleted, or of other databases.
   job->page_entries = 2 * static_cast<uint32_t>(std::clamp<int64_t>(
-                              options.count, kPageEntriesMin / 2, kPageEntriesMax / 2));
+                              options.count, kPageEntriesMin / 2, kEntriesOnLoopMax / 2));
   if (job->what == Job::What::kRandom) job->page_entries = kSample;
   return true;
 }
@@ -302,7 +331,7 @@ void Keyspace::Scan(Job& job, const Turn& turn) {
   ScanAsk ask{0, job.db, job.from, job.until, job.page_entries};
   // A second page costs little here, so the first has hardly more entries than keys are wanted.
   const bool is_own = job.is_leased || turn.view->is_alone();
-  if (is_own && job.what == Job::What::kScan && job.looked_at == 0 && job.pattern == "*")
+  if (is_own && job.what == Job::What::kScan && job.looked_at == 0)
     ask.entries_max = std::min(ask.entries_max, job.keys_max + job.keys_max / 16 + 2);
   Round<ScanTell> round;
   for (const auto& [peer, vnodes] : job.vnodes) round.terms.peers.insert(peer);
@@ -340,7 +369,8 @@ void Keyspace::OnScanAsk(LinkId link, ScanAsk ask, const Turn& turn) {
                     .from = std::max(page.from, skip_to(page.from)),
                     .until = page.until,
                     .entries_max = page.entries_max,
-                    .takes = std::move(takes)};
+                    .takes = std::move(takes),
+                    .is_for_client = true};
   scan.skip_to = std::move(skip_to);
   auto on_page = [this, asked = std::move(asked)](Page&& read, const Turn& then) {
     OnScanned(asked, std::move(read), then);
@@ -354,14 +384,13 @@ void Keyspace::OnScanAsk(LinkId link, ScanAsk ask, const Turn& turn) {
 SlotSet Keyspace::SlotsToRead(AskedPage* asked, const Turn& turn) {
   const ScanAsk& ask = asked->ask;
   const bool is_only_copy = turn.view->is_alone() && asked->link == kOwnLink;
+  if (occupied_.db != ask.db || occupied_.has_changed) occupied_ = {.db = ask.db};
   SlotSet slots, without_dead;
   absl::flat_hash_set<const Guarded*> seen;
   for (uint32_t i = 0; i < deps_.stripes.size(); ++i) {
     Stripe& stripe = deps_.stripes[i];
     std::lock_guard lock(stripe.mutex());
-    for (uint8_t db = 0; db < kDatabases; ++db) {
-      if (db == ask.db || ask.db == ScanAsk::kEveryDb) stripe.key_counts().AddOccupied(db, &slots);
-    }
+    occupied_.Add(i, stripe.key_counts());
     if (!is_only_copy) without_dead |= stripe.digests().WithoutDead();
     stripe.undecided().ForRange(ask.from, ask.until,
                                 [&](const std::string& key, const auto& groups) {
@@ -372,6 +401,7 @@ SlotSet Keyspace::SlotsToRead(AskedPage* asked, const Turn& turn) {
                                   }
                                 });
   }
+  slots |= occupied_.slots;
   return is_only_copy ? slots : slots | ~without_dead;
 }
 
@@ -431,7 +461,7 @@ Keyspace::PendingPage Keyspace::PageOf(const AskedPage& asked, Page read, const 
   for (Entry& entry : read) {
     if (entry.key >= until) break;
     ScanTell::Item& item = page.items.emplace_back();
-    item.record = HeaderOfEntry(entry).outline();
+    DecodeOutline(entry, &item.record);
     item.key = std::move(entry.key);
     DropValues(&item.record);
     // A primary logs its write before that is committed, and may undo it. So it is no copy yet.
@@ -461,34 +491,40 @@ Keyspace::PendingPage Keyspace::PageOf(const AskedPage& asked, Page read, const 
 
 // --- merging pages, at the coordinator
 
-void Keyspace::MergePage(Job& job, Peer from, ScanTell&& tell, const Turn& turn) const {
+void Keyspace::MergePages(Job& job, const Turn& turn) const {
   const bool is_exact = job.confirms && turn.view->peer_version() >= kExactKeyspaceVersion;
-  for (size_t i = 0; i < tell.items.size(); ++i) {
-    ScanTell::Item& item = tell.items[i];
-    const uint16_t slot = ByteReader(item.key).U16() % kSlots;
-    if (!HasVnode(job.vnodes[from], turn.topology().VnodeOf(slot)) || !IsOfDb(item.key, job.db))
-      continue;
-    if (job.lists_doubtful && !is_exact && NewestLive(item.record, turn.expiry_ms()) == nullptr)
-      continue;
-    Copies& copies = job.items.try_emplace(job.items.end(), std::move(item.key))->second;
-    if (!job.confirms || i + tell.undecided < tell.items.size()) {
-      copies.Add(std::move(item.record));
-    } else if (item.record.empty()) {
-      copies.is_unknown = true;
-    } else {
-      copies.undecided.push_back(std::move(item.record));
+  std::vector<std::pair<ScanTell::Item*, bool>> told;  // with whether it is a stored record
+  for (auto& [from, tell] : job.pages) {
+    const std::string& vnodes = job.vnodes[from];
+    told.reserve(told.size() + tell.items.size());
+    for (size_t i = 0; i < tell.items.size(); ++i) {
+      ScanTell::Item& item = tell.items[i];
+      const uint16_t slot = ByteReader(item.key).U16() % kSlots;
+      if (!HasVnode(vnodes, turn.topology().VnodeOf(slot)) || !IsOfDb(item.key, job.db)) continue;
+      if (job.lists_doubtful && !is_exact && NewestLive(item.record, turn.expiry_ms()) == nullptr)
+        continue;
+      told.emplace_back(&item, !job.confirms || i + tell.undecided < tell.items.size());
     }
+    if (!tell.next.empty()) job.known = std::min(job.known, tell.next);
   }
-  if (!tell.next.empty()) job.known = std::min(job.known, tell.next);
+  const auto key_of = [](const auto& each) -> std::string_view { return each.first->key; };
+  if (!std::ranges::is_sorted(told, {}, key_of)) std::ranges::stable_sort(told, {}, key_of);
+  job.items.reserve(told.size());
+  for (const auto& [item, is_stored] : told) {
+    if (job.items.empty() || job.items.back().merged->key != item->key)
+      job.items.emplace_back().merged = item;
+    job.items.back().Add(item->record, is_stored);
+  }
 }
 
 void Keyspace::OnPages(Job& job, std::map<Peer, ScanTell>&& pages, const Turn& turn) {
-  for (auto& [peer, page] : pages) MergePage(job, peer, std::move(page), turn);
-  for (const auto& [key, copies] : job.items) {
-    if (!job.confirms || key >= job.known) break;
-    const std::string_view name = std::string_view(key).substr(kRecordKeyPrefixBytes);
-    if (!IsCertain(job, key, copies, turn) && GlobMatch(job.pattern, name))
-      job.unconfirmed.push_back(key);
+  job.pages = std::move(pages);
+  MergePages(job, turn);
+  for (size_t i = 0; job.confirms && i < job.items.size(); ++i) {
+    const std::string_view key = job.items[i].merged->key;
+    if (!IsCertain(job, job.items[i], turn) && key < job.known &&
+        GlobMatch(job.pattern, key.substr(kRecordKeyPrefixBytes)))
+      job.unconfirmed.push_back(i);
   }
   Confirm(job, turn);
 }
@@ -505,10 +541,10 @@ bool Keyspace::IsListed(const Job& job, std::string_view key, const Record& reco
 }
 
 // Of the newest stored version, by the rules of quorum reads and lease reads.
-bool Keyspace::IsCommitted(const Job& job, std::string_view key, const Copies& copies,
-                           const Turn& turn) const {
+bool Keyspace::IsCommitted(const Job& job, const Copies& copies, const Turn& turn) const {
   if (copies.count >= job.need && !copies.differ) return true;
-  const Version* newest = Newest(copies.merged);
+  const auto& [key, record] = *copies.merged;
+  const Version* newest = Newest(record);
   if (newest == nullptr || !newest->guarded ||
       newest->dot.time <= deps_.flushes.flushed(DbOf(key)) ||
       deps_.clock.IsDecided(newest->dot, deps_.store.durable()))
@@ -520,13 +556,13 @@ bool Keyspace::IsCommitted(const Job& job, std::string_view key, const Copies& c
 }
 
 // An undecided write does not matter if the key is listed alike with it and without it.
-bool Keyspace::IsCertain(const Job& job, std::string_view key, const Copies& copies,
-                         const Turn& turn) const {
+bool Keyspace::IsCertain(const Job& job, const Copies& copies, const Turn& turn) const {
+  const ScanTell::Item& stored = *copies.merged;
   const auto changes_nothing = [&](const Record& write) {
-    return IsListed(job, key, Merge(copies.merged, write), turn) ==
-           IsListed(job, key, copies.merged, turn);
+    return IsListed(job, stored.key, Merge(stored.record, write), turn) ==
+           IsListed(job, stored.key, stored.record, turn);
   };
-  return !copies.is_unknown && IsCommitted(job, key, copies, turn) &&
+  return !copies.is_unknown && IsCommitted(job, copies, turn) &&
          std::ranges::all_of(copies.undecided, changes_nothing);
 }
 
@@ -544,12 +580,13 @@ void Keyspace::Confirm(Job& job, const Turn& turn) {
   job.failure ? Refuse(job, Failure(job.failure), turn) : GoOnWithScan(job, turn);
 }
 
-void Keyspace::ReadKey(const Job& job, const std::string& key, const Turn& turn) {
-  const auto hear = [this, id = job.id, key](const JobResult& result, const Turn& then) {
+void Keyspace::ReadKey(const Job& job, size_t item, const Turn& turn) {
+  const std::string& key = job.items[item].merged->key;
+  const auto hear = [this, id = job.id, item](const JobResult& result, const Turn& then) {
     const auto found = jobs_.find(id);
     if (found == jobs_.end()) return;
     Job& scan = found->second;
-    if (!RecordOfReply(result.reply, &scan.items[key].merged)) {
+    if (!RecordOfReply(result.reply, &scan.items[item].merged->record)) {
       scan.failure =
           result.failure ? result.failure : Failure::ReadTimeout(0, static_cast<int>(scan.need));
     }
@@ -572,7 +609,7 @@ void Keyspace::ReadKey(const Job& job, const std::string& key, const Turn& turn)
 bool Keyspace::DrawsAgainInSlot(Job& job) {
   const uint64_t slot = SlotAt(job.known);
   if (job.has_entered_slot || job.items.empty() || slot == SlotAt(job.from) ||
-      slot != SlotAt(job.items.begin()->first))
+      slot != SlotAt(job.items.front().merged->key))
     return false;
   job.has_entered_slot = true;
   job.wrapped = false;
@@ -580,19 +617,30 @@ bool Keyspace::DrawsAgainInSlot(Job& job) {
   return true;
 }
 
+// Under leases, later steps and later commands need no other node.
+void Keyspace::ValidateAhead(const Job& job, const Turn& turn) {
+  if (job.need == 1) return;
+  const uint32_t vnodes = turn.topology().vnode_count();
+  const uint32_t first = VnodeAt(turn.topology(), job.from);
+  const uint32_t passed = VnodeAt(turn.topology(), job.known) - first;
+  const bool is_dense =
+      job.is_continued &&
+      job.items.size() >= std::max(kDensePageKeysMin, kDenseVnodeKeysMin * passed);
+  const bool is_due = !job.is_leased && ++asking_steps_ % kAskingStepsPerValidation == 0;
+  if (!is_dense && !is_due) return;
+  const uint32_t ahead = is_dense ? passed + kVnodesValidatedAhead : kVnodesValidatedAhead;
+  const uint32_t end = is_due ? vnodes : std::min(vnodes, first + ahead);
+  for (uint32_t vnode = first, wanted = 0; vnode < end && wanted < ahead; ++vnode) {
+    if (deps_.generations.IsWhole(vnode) || !job.Includes(vnode, *turn.view)) continue;
+    deps_.own_copy.WantLeasedWhole(vnode, turn);
+    ++wanted;
+  }
+}
+
 void Keyspace::GoOnWithScan(Job& job, const Turn& turn) {
   const bool random = job.what == Job::What::kRandom;
   if (random && job.known != job.until && DrawsAgainInSlot(job)) return Next(job, turn);
-  const uint32_t first = VnodeAt(turn.topology(), job.from);
-  const uint32_t passed = VnodeAt(turn.topology(), job.known) - first;
-  if (job.is_continued && job.need > 1 &&
-      job.items.size() >= std::max(kDensePageKeysMin, kDenseVnodeKeysMin * passed)) {
-    const uint32_t end =
-        std::min(turn.topology().vnode_count(), first + passed + kVnodesValidatedAhead);
-    for (uint32_t vnode = first; vnode < end; ++vnode) {
-      if (job.Includes(vnode, *turn.view)) deps_.own_copy.WantLeasedWhole(vnode, turn);
-    }
-  }
+  ValidateAhead(job, turn);
   job.looked_at += job.known == job.until ? job.items.size() : job.page_entries;
   // With more nodes than replicas, few neighbouring vnodes have the same ones.
   if (job.known != job.until) {
@@ -601,18 +649,20 @@ void Keyspace::GoOnWithScan(Job& job, const Turn& turn) {
              !Sabotaged(deps_.settings.rules.widen_scans)) {
     job.vnodes_min = std::min(2 * job.vnodes_min, kWidenedVnodesMax);
   }
-  const bool may_grow_long = job.known != job.until && 2 * job.items.size() <= kPageEntries;
+  const bool wants_many = job.what == Job::What::kScan && job.keys_max > job.page_entries;
+  const bool may_grow_long =
+      job.known != job.until && (wants_many || 2 * job.items.size() <= kPageEntries);
   job.page_entries =
       std::max(job.page_entries,
                std::min(2 * job.page_entries, may_grow_long ? kPageEntriesMax : kPageEntries));
   job.from = TakeKeys(job, turn);
-  if (!random && job.key_bytes > job.reply_bytes_max) {
+  if (!random && job.listed.size() > job.reply_bytes_max) {
     job.Reply().Error(kReplyTooLarge);
     return Finish(job, turn);
   }
   // Many clients mistake an empty page for the end.
   const bool looked_enough = job.looked_at >= job.look_max && turn.now_ms >= job.begun_ms + kScanMs;
-  const bool enough = random ? !job.keys.empty() : job.keys.size() >= job.keys_max || looked_enough;
+  const bool enough = random ? job.keys > 0 : job.keys >= job.keys_max || looked_enough;
   if (random && !enough && job.from >= job.end && !job.wrapped) {
     job.wrapped = true;
     job.from = PositionOf(0);
@@ -627,34 +677,43 @@ void Keyspace::GoOnWithScan(Job& job, const Turn& turn) {
 // from. It stops at an earlier place once it has enough keys.
 std::string Keyspace::TakeKeys(Job& job, const Turn& turn) {
   std::string_view last = job.from;
-  for (const auto& [key, copies] : job.items) {
+  for (const Copies& copies : job.items) {
+    const std::string_view key = copies.merged->key;
     if (key >= job.known) break;
-    if (job.keys.size() >= job.keys_max && PlaceOf(key) != PlaceOf(last)) return PlaceOf(key);
+    if (job.keys >= job.keys_max && PlaceOf(key) != PlaceOf(last)) return PlaceOf(key);
     last = key;
-    const std::string_view name = std::string_view(key).substr(kRecordKeyPrefixBytes);
-    if (!IsListed(job, key, copies.merged, turn) || !GlobMatch(job.pattern, name)) continue;
-    std::string& listed = job.keys.emplace_back(name);
-    if (job.db == ScanAsk::kEveryDb) listed.insert(0, 1, static_cast<char>(DbOf(key)));
-    job.key_bytes += listed.size() + kBulkOverheadBytes;
+    if (IsListed(job, key, copies.merged->record, turn) &&
+        GlobMatch(job.pattern, key.substr(kRecordKeyPrefixBytes)))
+      List(job, key);
   }
   return job.known;
 }
 
+void Keyspace::List(Job& job, std::string_view record_key) {
+  if (job.what == Job::What::kKeys && job.keys >= job.keys_max) return;  // a place may have more
+  ++job.keys;
+  if (job.what == Job::What::kRandom) {
+    if (random_.Below(job.keys) != 0) return;  // reservoir sampling
+    job.listed.clear();
+  }
+  // The number of the database is the last byte of the prefix.
+  const size_t name_at = kRecordKeyPrefixBytes - (job.db == ScanAsk::kEveryDb ? 1 : 0);
+  ReplyWriter(&job.listed, job.protocol).Bulk(record_key.substr(name_at));
+}
+
 void Keyspace::FinishScan(Job& job, const Turn& turn) {
   ReplyWriter reply = job.Reply();
-  if (job.what == Job::What::kRandom) {
-    job.keys.empty() ? reply.Nil() : reply.Bulk(job.keys[random_.Below(job.keys.size())]);
-    return Finish(job, turn);
-  }
   if (job.what == Job::What::kScan) {
     reply.Array(2);
     const uint64_t cursor = job.from < job.end ? CursorOf(job.from) : 0;
     reply.Bulk(job.has_tagged_cursor ? ClusterScanCursor(cursor) : std::to_string(cursor));
-  } else {
-    job.keys.resize(std::min<size_t>(job.keys.size(), job.keys_max));  // a place may have more
   }
-  reply.Array(job.keys.size());
-  for (const std::string& key : job.keys) reply.Bulk(key);
+  if (job.what != Job::What::kRandom) {
+    reply.Array(job.keys);
+  } else if (job.keys == 0) {
+    reply.Nil();
+  }
+  reply.Raw(job.listed);
   Finish(job, turn);
 }
 

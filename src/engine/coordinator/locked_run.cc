@@ -18,6 +18,15 @@
 #include "store/keys.h"
 
 namespace kindred {
+namespace {
+
+constexpr uint32_t kUnlockedRunsMax = 2;  // of a slow script
+
+bool IsInFlight(const Stripe& stripe, const CachedRecord& entry) {
+  return entry.pins > 0 || !stripe.UndecidedOf(entry).empty();
+}
+
+}  // namespace
 
 LockedRun::LockedRun(const Deps& deps, Job group, const Turn& turn)
     : deps_(deps), job_(std::move(group)), keys_({&job_, 1}, turn.topology()) {}
@@ -45,12 +54,12 @@ std::optional<JobResult> LockedRun::RunLocked(const Turn& turn) {
   for (const std::string& key : keys_.record_keys()) {
     stripes.push_back(deps_.stripes.IndexOf(turn.view->VnodeOfRecordKey(key)));
   }
-  const StripeLocks locks(deps_.stripes, stripes);
+  StripeLocks locks(deps_.stripes, stripes);
   if (job_.needs->stays_locked && !AddChangedPages(&stripes, turn)) return {};
-  const std::optional<HeldRecords> held = TakeAll(stripes);
+  std::optional<HeldRecords> held = TakeAll(stripes);
   if (!held.has_value()) return {};
   const CachedRecords& entries = held->entries();
-  if (!job_.needs->is_slow && !Compute(entries, turn)) {
+  if (!job_.needs->is_slow && !Compute(*held, stripes, locks, turn)) {
     ComputeOnWorker(entries, turn);
     return {};
   }
@@ -61,8 +70,9 @@ std::optional<JobResult> LockedRun::RunLocked(const Turn& turn) {
       !job_.needs->is_slow ||
       (computation_ != nullptr && std::ranges::equal(entries, seen_, {}, &CachedRecord::record));
   if (is_current) return Write(stripes, entries, turn);
-  if (++tries_ > Computation::kTriesMax) {
-    return JobResult::Failed({FailureReason::kContended});
+  if (++tries_ > kUnlockedRunsMax) {
+    job_.needs->locks_keys = true;
+    return JobResult{Outcome::kNotHere};
   }
   ComputeOnWorker(entries, turn);
   return {};
@@ -106,7 +116,7 @@ std::optional<HeldRecords> LockedRun::TakeAll(const StripeLocks::Indexes& stripe
     };
     CachedRecord* entry = deps_.loader.FindOrDefer(stripe, keys[i], later, takes_outline);
     if (entry == nullptr) continue;
-    in_flight = in_flight || entry->pins > 0 || !stripe.UndecidedOf(*entry).empty();
+    in_flight = in_flight || IsInFlight(stripe, *entry);
     held.Add(entry);
   }
   if (!loads && !in_flight) return held;
@@ -120,7 +130,9 @@ std::optional<HeldRecords> LockedRun::TakeAll(const StripeLocks::Indexes& stripe
 }
 
 // Keys are not locked while a worker runs. If they have changed, the job reruns under the locks.
-bool LockedRun::Compute(const CachedRecords& entries, const Turn& turn) {
+bool LockedRun::Compute(HeldRecords& held, StripeLocks::Indexes& stripes, StripeLocks& locks,
+                        const Turn& turn) {
+  const CachedRecords& entries = held.entries();
   if (job_.needs->is_long && !job_.needs->stays_locked) {
     if (computation_ == nullptr) return false;
     const bool has_only_read = !computation_->is_void() && !computation_->writes();
@@ -128,7 +140,23 @@ bool LockedRun::Compute(const CachedRecords& entries, const Turn& turn) {
     job_.needs->stays_locked = true;
   }
   computation_ = std::make_shared<Computation>(deps_.computation, std::span(&job_, 1), keys_, turn);
-  computation_->Run(entries);
+  const auto discover = [&](size_t, const MissingInputs::Key&,
+                            const std::string& record_key) -> std::optional<Record> {
+    const uint32_t index = deps_.stripes.IndexOf(turn.view->VnodeOfRecordKey(record_key));
+    Stripe& stripe = deps_.stripes[index];
+    if (!locks.TryAdd(stripe) || deps_.loader.IsLoading(record_key)) return {};
+    CachedRecord* const entry = stripe.Find(record_key);
+    if (entry == nullptr || IsInFlight(stripe, *entry)) return {};
+    held.Add(entry);
+    stripes.push_back(index);
+    return entry->record;
+  };
+  computation_->Run(entries,
+                    job_.commands->HasScripts() ? Computation::Discoverer(discover) : nullptr);
+  for (Computation::Discovered& each : computation_->discovered()) {
+    keys_.AddNew(std::move(each.record_key));
+    if (computation_->is_void()) job_.needs->AddKeys({&each.key, 1});
+  }
   return !computation_->has_met_long();
 }
 

@@ -1,8 +1,10 @@
 // Runs commands on keys of several slots in a cluster of one node. It locks the stripes of all keys
-// and writes one storage batch, so the result is atomic, also across a crash. A slow script runs
-// without locks on copies of the records, and runs again if they have changed.
+// and writes one storage batch, so the result is atomic, also across a crash. A script gets its
+// undeclared keys as it runs, if they are in memory and no other loop has their stripe. A slow
+// script runs without locks on copies of the records, and runs again if they have changed.
 //
-// The job ends as kNotHere if another node has joined, and as kWants if it has missing inputs.
+// The job ends as kWants if it has missing inputs. It ends as kNotHere if another node has joined,
+// or if a slow script needs the key locks of a transaction.
 //
 // Owned by its pending callbacks, on one loop.
 #ifndef KINDRED_COORDINATOR_LOCKED_RUN_H_
@@ -57,7 +59,9 @@ class LockedRun : public std::enable_shared_from_this<LockedRun> {
   std::optional<JobResult> RunLocked(const Turn& turn);
   bool AddChangedPages(StripeLocks::Indexes* stripes, const Turn& turn);  // false: it waits
   std::optional<HeldRecords> TakeAll(const StripeLocks::Indexes& stripes);
-  bool Compute(const CachedRecords& entries, const Turn& turn);  // false: it needs a worker
+  // False: it needs a worker. The keys that a script finds are added to all three.
+  bool Compute(HeldRecords& held, StripeLocks::Indexes& stripes, StripeLocks& locks,
+               const Turn& turn);
   void ComputeOnWorker(const CachedRecords& entries, const Turn& turn);
   JobResult Write(const StripeLocks::Indexes& stripes, const CachedRecords& entries,
                   const Turn& turn);

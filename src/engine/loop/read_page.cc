@@ -1,5 +1,6 @@
 #include "loop/read_page.h"
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -8,8 +9,9 @@
 #include "store/keys.h"
 
 namespace kindred {
+namespace {
 
-Page ReadPage(Store& store, const Outbox::Scan& scan) {
+ScanRequest RequestOfScan(const Outbox::Scan& scan) {
   ScanRequest request;
   request.column = scan.expiry ? Column::kExpiry : Column::kRecords;
   request.from = scan.from;
@@ -19,12 +21,27 @@ Page ReadPage(Store& store, const Outbox::Scan& scan) {
   request.skip_to = scan.skip_to;
   request.takes = scan.takes;
   request.omits_bodies = !scan.wants_bodies;
-  Page page = store.Scan(request);
-  if (!scan.expiry) {
-    // What is left of patches whose record a damaged log has lost.
-    std::erase_if(page, [](const Entry& entry) { return entry.value.empty(); });
-    return page;
-  }
+  return request;
+}
+
+// These are what is left of patches whose record a damaged log has lost.
+Page WithoutEmptyRecords(Page page) {
+  std::erase_if(page, [](const Entry& entry) { return entry.value.empty(); });
+  return page;
+}
+
+}  // namespace
+
+std::optional<Page> TryReadPage(const TryScan& try_scan, const Outbox::Scan& scan) {
+  if (!scan.is_for_client || scan.entries_max > kEntriesOnLoopMax) return std::nullopt;
+  std::optional<Page> page = try_scan(RequestOfScan(scan));
+  if (!page.has_value()) return std::nullopt;
+  return WithoutEmptyRecords(*std::move(page));
+}
+
+Page ReadPage(Store& store, const Outbox::Scan& scan) {
+  Page page = store.Scan(RequestOfScan(scan));
+  if (!scan.expiry) return WithoutEmptyRecords(std::move(page));
   if (scan.omits_records) return page;
   std::vector<std::string_view> keys;
   for (const Entry& entry : page) {

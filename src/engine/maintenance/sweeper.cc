@@ -81,7 +81,9 @@ void Sweeper::OnTick(const Turn& turn) {
   if (Pauses(turn)) next_ms_ = turn.now_ms + kIdleMs;
   if (scanning_) return;
   if (decisions_ms_ == 0) decisions_ms_ = turn.now_ms;
-  const bool has_decisions_due = turn.now_ms >= decisions_ms_ && !turn.view->is_alone();
+  // A single node has transactions only for slow scripts on busy keys.
+  const bool has_decisions_due =
+      turn.now_ms >= decisions_ms_ && (!turn.view->is_alone() || deps_.decisions.KnowsAny());
   // Under load one pass of expiry follows the other, and the decisions would never get a turn.
   const bool are_overdue = has_decisions_due && began_ms_ >= decisions_ms_ + kDecisionsMs;
   if (!are_overdue && (deps_.eviction.TakeWantsSweep() || turn.now_ms >= next_ms_))

@@ -23,6 +23,11 @@ std::optional<bool> Decisions::Find(const std::string& decision) const {
   return found->second;
 }
 
+bool Decisions::KnowsAny() const {
+  std::lock_guard lock(mutex_);
+  return !known_.empty();
+}
+
 void Decisions::TellPartsFrom(uint32_t loop, uint64_t ms) {
   std::lock_guard lock(mutex_);
   own_parts_from_ms_[loop] = ms;

@@ -53,6 +53,7 @@ class Decisions {
   void Learn(const std::string& decision, bool done);
   // Whether the transaction has committed; nothing: its outcome is not known here.
   std::optional<bool> Find(const std::string& decision) const;
+  bool KnowsAny() const;
 
   // Reports that a loop's stripes, or another node, have no prepared share whose commit deadline
   // (DecideUntilMs) is before `ms`.

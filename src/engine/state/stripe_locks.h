@@ -21,6 +21,15 @@ class StripeLocks {
     for (uint32_t index : indexes) locks_.emplace_back(stripes[index].mutex());
   }
 
+  // One more, which is out of order and so is not waited for. False: another thread has it.
+  bool TryAdd(Stripe& stripe) {
+    const auto is_its = [&](const auto& lock) { return lock.mutex() == &stripe.mutex(); };
+    if (std::ranges::any_of(locks_, is_its)) return true;
+    if (!stripe.mutex().try_lock()) return false;
+    locks_.emplace_back(stripe.mutex(), std::adopt_lock);
+    return true;
+  }
+
  private:
   absl::InlinedVector<std::unique_lock<Stripe::Mutex>, 16> locks_;
 };

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <mutex>
+#include <span>
+#include <vector>
 
 #include "store/keys.h"
 #include "topology/slot.h"
@@ -16,6 +18,22 @@ constexpr size_t kHistoryBytesMax = size_t{256} << 20;
 bool HasNoRecords(Store& store) {
   const Page page = store.Scan({.from = {}, .until = {}, .entries_max = 1, .omits_bodies = true});
   return page.empty() && page.next.empty();
+}
+
+// `wanted` is by vnode.
+void AddKeysOfVnodes(const KeyCounts& counts, const Topology& topology,
+                     const std::vector<bool>& wanted, std::span<Counts::Number> totals) {
+  for (const auto& [where, total] : counts.by_run()) {
+    const auto [first, db] = where;
+    const auto last = static_cast<uint16_t>(first + KeyCounts::kRunSlots - 1);
+    if (topology.VnodeOf(first) == topology.VnodeOf(last)) {
+      if (wanted[topology.VnodeOf(first)]) totals[db].AddTotal(total);
+      continue;
+    }
+    for (uint16_t slot = first; slot <= last; ++slot) {
+      if (wanted[topology.VnodeOf(slot)]) totals[db].AddSlot(counts.by_slot().Of(slot, db));
+    }
+  }
 }
 
 }  // namespace
@@ -95,26 +113,23 @@ void Stripes::StartSplitting(const Settings& settings) {
 std::vector<Counts::Number> Stripes::CountKeys(const Topology& topology,
                                                const std::vector<uint32_t>& vnodes) {
   std::vector<Counts::Number> totals(Stripe::kDatabases);
-  std::vector<bool> wanted(topology.vnode_count());
-  for (uint32_t vnode : vnodes) {
-    if (vnode < wanted.size()) wanted[vnode] = true;
+  const bool wants_all = vnodes.size() == topology.vnode_count();
+  std::vector<bool> wanted(topology.vnode_count(), wants_all);
+  for (size_t i = 0; !wants_all && i < vnodes.size(); ++i) {
+    if (vnodes[i] < wanted.size()) wanted[vnodes[i]] = true;
   }
   // Until all are counted, as a transaction writes in several at once.
   std::vector<std::unique_lock<Stripe::Mutex>> locks;
   locks.reserve(size_);
   for (auto& stripe : stripes_) {
     locks.emplace_back(stripe->mutex());
-    for (const auto& [where, total] : stripe->key_counts().by_run()) {
-      const auto [first, db] = where;
-      const auto last = static_cast<uint16_t>(first + KeyCounts::kRunSlots - 1);
-      if (topology.VnodeOf(first) == topology.VnodeOf(last)) {
-        if (wanted[topology.VnodeOf(first)]) totals[db].AddTotal(total);
-        continue;
-      }
-      for (uint16_t slot = first; slot <= last; ++slot) {
-        if (wanted[topology.VnodeOf(slot)]) totals[db].AddSlot(stripe->counts().Of(slot, db));
-      }
+    const KeyCounts& counts = stripe->key_counts();
+    if (wants_all) {
+      for (size_t db = 0; db < counts.by_db().size(); ++db) totals[db].AddTotal(counts.by_db()[db]);
+    } else {
+      AddKeysOfVnodes(counts, topology, wanted, totals);
     }
+    if (!stripe->has_uncommitted()) continue;
     const Counts uncommitted = stripe->UncommittedCounts();
     for (const auto& [where, added] : uncommitted.all()) {
       if (!wanted[topology.VnodeOf(where.first)]) continue;

@@ -48,7 +48,8 @@ class Stripes {
 
   // What follows REQUIRES: no stripe's lock is held.
 
-  // Live keys of these vnodes, by database, without this primary's writes in flight.
+  // Live keys of these vnodes, each named once, by database, without this primary's writes in
+  // flight.
   std::vector<Counts::Number> CountKeys(const Topology& topology,
                                         const std::vector<uint32_t>& vnodes);
   // Whether this node has the only copy of each record.

@@ -370,7 +370,7 @@ void Loop::ReleaseGated(uint64_t durable) {
     std::visit(Overloaded{
                    [this](Outbox::Answer& answer) { links_.Answer(answer.link, answer.message); },
                    [this](Outbox::Sync& sync) { node_.OnSynced(sync.round, now_ms()); },
-                   [this](Outbox::Scan& scan) { ScanOnWorker(std::move(scan)); },
+                   [this](Outbox::Scan& scan) { Scan(std::move(scan)); },
                    [this](ConnectionAgain& again) { touched_.push_back(again.connection); },
                },
                *gated);

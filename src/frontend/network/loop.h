@@ -29,6 +29,7 @@
 #include "absl/container/btree_set.h"
 #include "absl/container/flat_hash_map.h"
 #include "base/mutex.h"
+#include "loop/read_page.h"
 #include "network/acceptor.h"
 #include "network/connection.h"
 #include "network/gate.h"
@@ -60,6 +61,7 @@ class Loop final : public LoopHost {
                                      std::vector<std::string>* values,
                                      std::span<const uint8_t> omits_bodies)>
         try_load;
+    TryScan try_scan;
     std::function<std::unique_ptr<AsyncLoads>()> new_async_loads;
     WorkerPool& workers;
     WorkerPool& script_workers;  // for what may take as long as it likes
@@ -185,7 +187,7 @@ class Loop final : public LoopHost {
   void TakeAsyncLoads();
   void LoadOnWorkers();
   void LoadAlone(std::string key);
-  void ScanOnWorker(Outbox::Scan scan);
+  void Scan(Outbox::Scan scan);
 
   void EndTurn();
   void ReleaseGated(uint64_t durable);

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <iterator>
+#include <optional>
 #include <utility>
 
 #include "base/prefetch.h"
@@ -43,7 +44,7 @@ void Loop::DrainOutbox() {
     std::ranges::move(taken_.loads, std::back_inserter(load_));
     for (Outbox::Scan& scan : taken_.scans) {
       const uint64_t after = scan.after;
-      gate_.Add(after, std::move(scan));
+      after <= deps_.store.durable() ? Scan(std::move(scan)) : gate_.Add(after, std::move(scan));
     }
     for (Outbox::Task& task : taken_.tasks) RunTask(std::move(task));
     RouteReplies(taken_.replies);
@@ -172,7 +173,12 @@ void Loop::LoadAlone(std::string key) {
   });
 }
 
-void Loop::ScanOnWorker(Outbox::Scan scan) {
+// Waking a worker, and being woken by it, costs ten times as much as a short page.
+void Loop::Scan(Outbox::Scan scan) {
+  if (std::optional<Page> page = TryReadPage(deps_.try_scan, scan)) {
+    OnArrival();
+    return node_.OnScanned(scan.ticket, *std::move(page), now_ms());
+  }
   RunOnWorker([this, scan = std::move(scan)] {
     inbox_.Post(ScannedEvent{scan.ticket, ReadPage(deps_.store, scan)});
   });

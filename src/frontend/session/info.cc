@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <initializer_list>
 #include <iterator>
+#include <type_traits>
 
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
@@ -23,7 +24,13 @@ class Lines {
 
   template <typename T>
   Lines& operator()(std::string_view name, const T& value) {
-    *out_ += fmt::format("{}:{}\r\n", name, value);
+    out_->append(name).push_back(':');
+    if constexpr (std::is_convertible_v<T, std::string_view>) {
+      out_->append(value);
+    } else {
+      out_->append(fmt::to_string(value));
+    }
+    out_->append("\r\n");
     return *this;
   }
 

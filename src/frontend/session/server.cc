@@ -88,11 +88,16 @@ std::optional<std::string> ApplyOptions(std::span<const std::string_view> names_
   return std::nullopt;
 }
 
+bool IsOptionName(std::string_view word) {
+  return word.find_first_of("[*?") == std::string_view::npos;
+}
+
 // What CONFIG GET says for an option of this name: the name as the client wrote it, or, where that
 // was a pattern, the name itself. Empty: it was not asked for.
-std::string_view AskedAs(std::string_view name, std::span<const std::string_view> patterns) {
+std::string_view AskedAs(std::string_view name, std::span<const std::string_view> patterns,
+                         bool are_all_names) {
   for (std::string_view pattern : patterns) {
-    const bool is_name = pattern.find_first_of("[*?") == std::string_view::npos;
+    const bool is_name = are_all_names || IsOptionName(pattern);
     if (is_name && SameWord(pattern, name)) return pattern;
     if (!is_name && GlobMatch(pattern, name, /*ignore_case=*/true)) return name;
   }
@@ -176,9 +181,6 @@ void FillMembers(Shared& shared, const ClusterView& view, InfoFacts* facts) {
 
 void FillFaults(Shared& shared, const ClusterView& view, InfoFacts* facts) {
   facts->remove_dead_after_s = shared.known_nodes().remove_after_ms() / 1000;
-  const Redundancy redundancy = RedundancyOf(view);
-  facts->vnodes_without_majority = redundancy.without_majority;
-  facts->vnodes_blocked_by_move = redundancy.blocked_by_move;
   facts->is_recovering = view.topology().is_recovering();
   facts->is_outdated = shared.guard().refusal().has_value();
   facts->outdated_nodes = shared.guard().outdated();
@@ -279,10 +281,12 @@ std::vector<std::pair<std::string, std::string>> Server::ConfigGet(
       replicas != 0) {
     now.Set("replicas", std::to_string(replicas)).IgnoreError();
   }
+  const bool are_all_names = std::ranges::all_of(patterns, IsOptionName);
   std::vector<std::pair<std::string, std::string>> found;
   for (const OptionRow* row : AllOptions()) {
     for (std::string_view name : {row->name, row->alias}) {
-      const std::string_view asked_as = name.empty() ? name : AskedAs(name, patterns);
+      const std::string_view asked_as =
+          name.empty() ? name : AskedAs(name, patterns, are_all_names);
       if (!asked_as.empty()) found.emplace_back(asked_as, now.ShownValueOf(*row));
     }
   }
@@ -563,7 +567,10 @@ ProcessFacts Server::Measure() {
   return facts;
 }
 
-InfoFacts Server::BasicFacts(uint64_t now_ms) {
+InfoFacts Server::BasicFacts(uint64_t now_ms) { return FactsOf({}, now_ms); }
+
+InfoFacts Server::FactsOf(std::span<const std::string_view> sections, uint64_t now_ms) {
+  const auto shows = [&](auto... names) { return (ShowsInfo(sections, names) || ...); };
   InfoFacts facts;
   facts.identity = identity_;
   facts.totals = statistics_.total();
@@ -571,11 +578,11 @@ InfoFacts Server::BasicFacts(uint64_t now_ms) {
   facts.ports = ports_;
   facts.bind = bind_;
   facts.loading = loading_.figures();
-  if (saver_ != nullptr) facts.saves = saver_->figures();
+  if (saver_ != nullptr && shows("persistence")) facts.saves = saver_->figures();
   facts.now_ms = now_ms;
   facts.wall_us = host_.WallUs();
   facts.clients = clients_.size();
-  facts.client_figures = clients_.figures();
+  if (shows("clients", "memory")) facts.client_figures = clients_.figures();
   facts.tracking = tracking_.figures();
   facts.maxclients = static_cast<int64_t>(maxclients());
   facts.disk_failed = shared_.disk().failed() || shared_.disk().full();
@@ -593,29 +600,32 @@ InfoFacts Server::BasicFacts(uint64_t now_ms) {
   facts.kept_bytes = shared_.stripes().KeptBytes();
   facts.kept_peak_bytes = RaisePeak(kept_peak_bytes_, facts.kept_bytes);
   facts.maxmemory = shared_.eviction().settings().bytes_max;
-  facts.maxmemory_policy = config().GetText("maxmemory-policy");
-  facts.process = Measure();
-  facts.used_memory_peak_bytes = Load(used_memory_peak_bytes_);
-  facts.startup_memory_bytes = startup_memory_bytes_;
-  FillRecords(shared_, &facts);
-  FillCluster(&facts);
+  if (shows("memory", "persistence", "cpu", "kindred")) facts.process = Measure();
+  if (shows("memory")) {
+    facts.used_memory_peak_bytes = Load(used_memory_peak_bytes_);
+    facts.startup_memory_bytes = startup_memory_bytes_;
+    FillRecords(shared_, &facts);
+    std::lock_guard lock(mutex_);
+    facts.maxmemory_policy = config_.GetText("maxmemory-policy");
+  }
+  if (shows("kindred", "nodes")) FillCluster(&facts);
   return facts;
 }
 
 std::string Server::Info(Face face, std::span<const std::string_view> sections, bool tells_keys,
                          uint64_t now_ms, const ShownRole& role) {
-  InfoFacts facts = BasicFacts(now_ms);
+  InfoFacts facts = FactsOf(sections, now_ms);
   facts.face = face;
   facts.role = role;
   if (ShowsInfo(sections, "commandstats") || ShowsInfo(sections, "latencystats")) {
     facts.commands = command_statistics_.totals();
+    facts.percentiles = config().percentiles();
   }
   if (tells_keys && ShowsInfo(sections, "hotkeys")) {
     facts.hot_keys = hot_keys_.Hottest(kHotKeysOfInfo, host_.SteadyNs() / 1'000'000);
   }
   facts.errors = errors_.counts();
   facts.denied = acl_.log().totals();
-  facts.percentiles = config().percentiles();
   const ChannelDirectory::Counts counts = SubscribersToldOn(face);
   for (size_t kind = 0; kind < kChannelKinds; ++kind) {
     facts.channels[kind] = shared_.channels().CountNames(static_cast<ChannelKind>(kind), counts);
@@ -674,10 +684,23 @@ void Server::FillCluster(InfoFacts* facts) {
   const ClusterTime::OwnClock clock = shared_.time().own_clock();
   facts->clock = NameOf(clock.state);
   facts->clock_off_ms = clock.off_ms;
-  for (uint32_t vnode = 0; facts->nodes > 0 && vnode < facts->vnodes; ++vnode) {
-    facts->vnodes_held += view->IsReplica(vnode) ? 1 : 0;
-    facts->vnodes_primary += view->PrimaryOf(vnode) == kSelf ? 1 : 0;
+  const auto vnodes = VnodeFactsOf(*view);
+  facts->vnodes_held = vnodes->held.size();
+  facts->vnodes_primary = vnodes->primary.size();
+  facts->vnodes_without_majority = vnodes->redundancy.without_majority;
+  facts->vnodes_blocked_by_move = vnodes->redundancy.blocked_by_move;
+}
+
+std::shared_ptr<const Server::VnodeFacts> Server::VnodeFactsOf(const ClusterView& view) {
+  std::lock_guard lock(mutex_);
+  if (vnode_facts_ != nullptr && vnode_facts_->view_version == view.version()) return vnode_facts_;
+  VnodeFacts facts{view.version(), RedundancyOf(view)};
+  const uint32_t vnodes = view.members().empty() ? 0 : view.topology().vnode_count();
+  for (uint32_t vnode = 0; vnode < vnodes; ++vnode) {
+    if (view.IsReplica(vnode)) facts.held.push_back(vnode);
+    if (view.PrimaryOf(vnode) == kSelf) facts.primary.push_back(vnode);
   }
+  return vnode_facts_ = std::make_shared<const VnodeFacts>(std::move(facts));
 }
 
 // What it gets is counted by what others have told of all vnodes that it does not hold yet
@@ -703,15 +726,11 @@ void Server::FillFilling(const ClusterView& view, InfoFacts* facts) {
 
 std::vector<Counts::Number> Server::CountKeys(Face face) {
   std::shared_ptr<const ClusterView> view = shared_.cluster().view();
-  std::vector<uint32_t> vnodes;
   if (view->members().empty()) return {};
-  for (uint32_t vnode = 0; vnode < view->topology().vnode_count(); ++vnode) {
-    bool counts = face == Face::kPlain ? view->IsReplica(vnode) : view->PrimaryOf(vnode) == kSelf;
-    if (counts) vnodes.push_back(vnode);
-  }
+  const auto vnodes = VnodeFactsOf(*view);
   const std::vector<Counts::Number> here = shared_.stripes().CountKeys(
-                                        shared_.cluster().view()->topology(), vnodes),
-                                    far = shared_.counters().far_keys();
+      view->topology(), face == Face::kPlain ? vnodes->held : vnodes->primary);
+  const std::vector<Counts::Number> far = shared_.counters().far_keys();
   std::vector<Counts::Number> by_name;
   for (uint8_t named = 0; named < kDatabases; ++named) {
     const uint8_t stored = view->topology().databases().Stored(named);

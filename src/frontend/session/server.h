@@ -9,6 +9,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -37,6 +38,7 @@
 #include "indexing/indexes.h"
 #include "node/shared.h"
 #include "pipeline/footprint.h"
+#include "request/redundancy.h"
 #include "request/request.h"
 #include "session/info.h"
 #include "session/last_backup.h"
@@ -203,6 +205,15 @@ class Server {
   bool PermitsIndex(const Indexes::Access& access);
   void EndDeniedSubscriptions(const AclUsers& users);
   void KeepLatency(std::string_view event, uint64_t duration_us);
+  // BasicFacts, as far as these sections show them.
+  InfoFacts FactsOf(std::span<const std::string_view> sections, uint64_t now_ms);
+  // What takes a pass over all vnodes.
+  struct VnodeFacts {
+    uint64_t view_version = 0;
+    Redundancy redundancy = {};
+    std::vector<uint32_t> held = {}, primary = {};
+  };
+  std::shared_ptr<const VnodeFacts> VnodeFactsOf(const ClusterView& view);
   void FillCluster(InfoFacts* facts);
   void FillFilling(const ClusterView& view, InfoFacts* facts);
 
@@ -243,6 +254,7 @@ class Server {
   mutable Mutex mutex_;
   Config config_ GUARDED_BY(mutex_);
   KeptEvents kept_events_ GUARDED_BY(mutex_);
+  std::shared_ptr<const VnodeFacts> vnode_facts_ GUARDED_BY(mutex_);  // of the last view
   Mutex rewrite_mutex_;  // Held while the configuration file is rewritten.
 
   const uint64_t memory_limit_bytes_;

@@ -58,8 +58,15 @@ void CommandCounters::AddCall(uint64_t ns, CommandOutcome outcome, bool tracked)
 
 LoopCommandStatistics::LoopCommandStatistics(const CommandTable& table) {
   for (const CommandRow* row : table.rows()) {
-    counters_.emplace(row, std::make_unique<CommandCounters>());
+    const auto added = counters_.emplace(row, std::make_unique<CommandCounters>()).first;
+    if ((row->flags & kFlagWrite) != 0) writes_.push_back(added->second.get());
   }
+}
+
+uint64_t LoopCommandStatistics::CountWrites() const {
+  uint64_t writes = 0;
+  for (const CommandCounters* each : writes_) writes += each->succeeded();
+  return writes;
 }
 
 CommandCounters& LoopCommandStatistics::Of(const CommandRow& row) {
@@ -83,6 +90,12 @@ std::vector<CommandTotals> CommandStatistics::totals() const { return loops_.Sin
 
 std::vector<CommandTotals> CommandStatistics::totals_since_start() const {
   return loops_.SinceStart().rows;
+}
+
+uint64_t CommandStatistics::CountWrites() const {
+  uint64_t writes = 0;
+  loops_.ForEach([&](const LoopCommandStatistics& loop) { writes += loop.CountWrites(); });
+  return writes;
 }
 
 void CommandStatistics::Reset() { loops_.Reset(); }

@@ -63,6 +63,7 @@ class CommandCounters {
     CounterOf(CommandOutcome::kError).Add(failed + rejected);
   }
   void AddTo(CommandTotals* totals) const;
+  uint64_t succeeded() const { return outcomes_[static_cast<size_t>(CommandOutcome::kOk)].value(); }
 
  private:
   LoopCounter& CounterOf(CommandOutcome outcome) { return outcomes_[static_cast<size_t>(outcome)]; }
@@ -83,8 +84,10 @@ class LoopCommandStatistics {
   explicit LoopCommandStatistics(const CommandTable& table);
   CommandCounters& Of(const CommandRow& row);
   void AddTo(TableTotals* totals) const;
+  uint64_t CountWrites() const;
 
  private:
+  std::vector<const CommandCounters*> writes_;                                         // Constant.
   absl::flat_hash_map<const CommandRow*, std::unique_ptr<CommandCounters>> counters_;  // Constant.
 };
 
@@ -100,6 +103,8 @@ class CommandStatistics {
   // Of every row, in the order of the table.
   std::vector<CommandTotals> totals() const;
   std::vector<CommandTotals> totals_since_start() const;
+  // The write commands that have succeeded since the start.
+  uint64_t CountWrites() const;
   void Reset();
 
  private:

@@ -41,6 +41,11 @@ class PerLoop {
     return *numbers;
   }
 
+  template <typename Visit>
+  void ForEach(const Visit& visit) const {
+    std::lock_guard lock(mutex_);
+    for (const auto& [loop, numbers] : loops_) visit(*numbers);
+  }
   Sums SinceStart() const {
     std::lock_guard lock(mutex_);
     return SumLocked();

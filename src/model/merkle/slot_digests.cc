@@ -50,9 +50,9 @@ void SlotDigests::AddGathered() {
     if (run == nullptr) continue;
     const size_t at = change.slot % kRunSlots;
     run->sums[at] += change.hash;
-    run->dead[at] += change.dead;
-    if (change.dead != 0)
-      without_dead_[change.slot] = IsKnown(run->states[at]) && run->dead[at] == 0;
+    if (change.dead == 0) continue;
+    SetDead(*run, at, run->dead[at] + change.dead);
+    without_dead_[change.slot] = IsKnown(run->states[at]) && run->dead[at] == 0;
   }
   gathered_.clear();
 }
@@ -84,19 +84,20 @@ const std::bitset<SlotDigests::kSlots>& SlotDigests::WithoutDead() {
 
 uint64_t SlotDigests::CountDead() {
   AddGathered();
-  uint64_t sum = 0;
-  for (const std::unique_ptr<Run>& run : runs_) {
-    if (run == nullptr) continue;
-    for (uint32_t dead : run->dead) sum += dead <= INT32_MAX ? dead : 0;  // or it is below zero
-  }
-  return sum;
+  return dead_;
+}
+
+void SlotDigests::SetDead(Run& run, size_t at, uint32_t dead) {
+  const auto counted = [](uint32_t each) { return each <= INT32_MAX ? each : 0; };  // or below zero
+  dead_ = dead_ - counted(run.dead[at]) + counted(dead);
+  run.dead[at] = dead;
 }
 
 void SlotDigests::Restore(uint16_t slot, uint64_t digest, uint32_t dead) {
   if (counting_ != 0) Forget(slot);
   follows_ = true;
   RunOf(slot).sums[slot % kRunSlots] = digest;
-  RunOf(slot).dead[slot % kRunSlots] = dead;
+  SetDead(RunOf(slot), slot % kRunSlots, dead);
   RunOf(slot).states[slot % kRunSlots] = State::kCounted;
   without_dead_[slot] = dead == 0;
 }
@@ -147,7 +148,7 @@ std::optional<SlotDigests::Totals> SlotDigests::EndCount(uint64_t number, uint16
   totals.corrects = IsKnown(run.states[at]) && run.sums[at] != totals.sum;
   run.states[at] = State::kCounted;
   run.sums[at] = totals.sum;
-  run.dead[at] = totals.dead;
+  SetDead(run, at, totals.dead);
   without_dead_[slot] = totals.dead == 0;
   return totals;
 }
@@ -156,6 +157,7 @@ void SlotDigests::Forget() {
   follows_ = false;
   gathered_.clear();
   runs_ = {};
+  dead_ = 0;
   without_dead_.reset();
   counting_ = 0;
   countings_.clear();

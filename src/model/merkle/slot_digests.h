@@ -118,12 +118,14 @@ class SlotDigests {
   Run& RunOf(uint16_t slot);
   State StateOf(uint16_t slot) const;
   void AddGathered();
+  void SetDead(Run& run, size_t at, uint32_t dead);
   bool IsCounting(uint64_t number, uint16_t slot) const;
 
   bool follows_ = false;
   std::vector<Change> gathered_;  // to the sums
   std::array<std::unique_ptr<Run>, kSlots / kRunSlots> runs_;
   std::bitset<kSlots> without_dead_;
+  uint64_t dead_ = 0;                       // of all runs
   size_t counting_ = 0;                     // slots
   std::map<uint16_t, Counting> countings_;  // but for those that have nothing to keep
   uint64_t last_count_ = 0;

@@ -1,5 +1,6 @@
 #include "cache/key_counts.h"
 
+#include <cstddef>
 #include <memory>
 
 namespace kindred {
@@ -8,14 +9,19 @@ void KeyCounts::Apply(const CountChange& change) {
   Counts::Number before;
   before.AddSlot(by_slot_.Of(change.slot, change.db));
   by_slot_.Apply(change);
-  const Counts::Number after = by_slot_.Of(change.slot, change.db);
+  Counts::Number after;
+  after.AddSlot(by_slot_.Of(change.slot, change.db));
+  const Counts::Number added = after - before;
 
+  if (change.db >= by_db_.size()) by_db_.resize(change.db + size_t{1});
+  by_db_[change.db].AddTotal(added);
   const auto first = static_cast<uint16_t>(change.slot - change.slot % kRunSlots);
   const auto run = by_run_.try_emplace({first, change.db}).first;
-  run->second = run->second - before;
-  run->second.AddSlot(after);
+  run->second.AddTotal(added);
   if (run->second == Counts::Number()) by_run_.erase(run);
 
+  if ((before.keys == 0) == (after.keys == 0)) return;
+  ++occupancy_changes_;
   std::unique_ptr<SlotSet>& occupied = occupied_.at(change.db);
   if (occupied == nullptr) occupied = std::make_unique<SlotSet>();
   occupied->set(change.slot, after.keys != 0);

@@ -96,6 +96,7 @@ struct Outbox {
     bool omits_records = false;                                     // of `expiry`
     bool wants_bodies = false;  // else large records come as their headers (store/header.h)
     std::function<bool(std::string_view key)> takes = {};  // see ScanRequest
+    bool is_for_client = false;  // then a short page that needs no disk is read on the loop
   };
 
   struct Task {  // takes long: runs on a thread of its own, and comes back as OnComputed

@@ -257,6 +257,7 @@ class Stripe {
   const KeyCounts& key_counts() const { return counts_; }
   // What these copies add to counts(). Clients are told the numbers without it.
   Counts UncommittedCounts() const;
+  bool has_uncommitted() const { return !uncommitted_.empty(); }
   void RestoreCounts(const CountChange& change) { counts_.Apply(change); }
 
   // How much data it keeps, as far as that has been counted.

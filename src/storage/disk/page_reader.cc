@@ -19,8 +19,9 @@ namespace {
 // After so many deleted keys, a request that skips is asked. Stopping costs a seek.
 constexpr uint64_t kDeletedBeforeSkip = 64;
 constexpr std::chrono::milliseconds kLongEnough{20};
-
-rocksdb::Slice KeySlice(std::string_view bytes) { return {bytes.data(), bytes.size()}; }
+// A loop gives up after so many deleted keys, and looks at the clock after so many others.
+constexpr uint64_t kDeletedOnLoopMax = 500;
+constexpr size_t kKeysPerClock = 16;
 
 // A seek costs as much as several steps.
 void SkipTo(const std::string& key, rocksdb::Iterator& it) {
@@ -57,21 +58,31 @@ rocksdb::Status PageReader::Read(Page* page, const rocksdb::Snapshot* snapshot,
   return status;
 }
 
-rocksdb::Status PageReader::ReadEntries(Page* page) {
+rocksdb::Status PageReader::TryRead(Page* page, rocksdb::ReadTier tier, Time late) {
+  late_ = late;
+  std::string from = request_.from;
+  if (!end_.empty() && from >= request_.until) return {};
+  return ReadFrom(&from, *NewIterator(tier, kDeletedOnLoopMax), page);
+}
+
+std::unique_ptr<rocksdb::Iterator> PageReader::NewIterator(rocksdb::ReadTier tier,
+                                                           uint64_t skipped_max) {
   rocksdb::ReadOptions options;
   options.snapshot = snapshot_;
+  options.read_tier = tier;
   options.total_order_seek = true;
   options.fill_cache = HasFewSlots(request_);
-  if (request_.column == Column::kRecords) {
-    options.max_skippable_internal_keys =
-        request_.skip_to == nullptr ? skipped_max_ : kDeletedBeforeSkip;
-  }
-  const rocksdb::Slice end = KeySlice(request_.until);
-  if (!end.empty()) options.iterate_upper_bound = &end;
-  const std::unique_ptr<rocksdb::Iterator> it(db_.NewIterator(options, column_));
+  if (request_.column == Column::kRecords) options.max_skippable_internal_keys = skipped_max;
+  if (!end_.empty()) options.iterate_upper_bound = &end_;
+  return std::unique_ptr<rocksdb::Iterator>(db_.NewIterator(options, column_));
+}
+
+rocksdb::Status PageReader::ReadEntries(Page* page) {
+  const std::unique_ptr<rocksdb::Iterator> it = NewIterator(
+      rocksdb::kReadAllTier, request_.skip_to == nullptr ? skipped_max_ : kDeletedBeforeSkip);
   const auto late = std::chrono::steady_clock::now() + kLongEnough;
   last_slot_ = SlotOfKey(request_.from);
-  for (std::string from = request_.from; end.empty() || from < request_.until;) {
+  for (std::string from = request_.from; end_.empty() || from < request_.until;) {
     if (SlotOfKey(from) > last_slot_ && std::chrono::steady_clock::now() >= late) {
       page->next = RecordKeyOf({SlotOfKey(from), 0, 0, {}});
       break;
@@ -89,7 +100,11 @@ rocksdb::Status PageReader::ReadEntries(Page* page) {
 
 // Incomplete: the iterator has stopped among deleted keys. Nothing before `*from` is wanted then.
 rocksdb::Status PageReader::ReadFrom(std::string* from, rocksdb::Iterator& it, Page* page) {
+  size_t keys = 0;
   for (it.Seek(*from); it.Valid();) {
+    if (++keys % kKeysPerClock == 0 && late_ != Time::max() &&
+        std::chrono::steady_clock::now() >= late_)
+      return rocksdb::Status::Incomplete();
     const std::string_view key = it.key().ToStringView();
     if (std::string target = TargetOf(key); !target.empty()) {
       *from = std::move(target);

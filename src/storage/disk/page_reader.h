@@ -7,6 +7,7 @@
 
 #include <rocksdb/db.h>
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -36,8 +37,13 @@ class PageReader {
   // locator (vlog/place.h).
   rocksdb::Status Read(Page* page, const rocksdb::Snapshot* snapshot = nullptr,
                        const Bodies* bodies = nullptr);
+  // Read without bodies, for a loop. Incomplete: `tier` lacks a block, many keys are deleted, or it
+  // is `late`.
+  using Time = std::chrono::steady_clock::time_point;
+  rocksdb::Status TryRead(Page* page, rocksdb::ReadTier tier, Time late);
 
  private:
+  std::unique_ptr<rocksdb::Iterator> NewIterator(rocksdb::ReadTier tier, uint64_t skipped_max);
   rocksdb::Status ReadEntries(Page* page);
   rocksdb::Status ReadFrom(std::string* from, rocksdb::Iterator& it, Page* page);
   rocksdb::Status AddBody(Page* page);
@@ -48,6 +54,8 @@ class PageReader {
   rocksdb::ColumnFamilyHandle* const column_;
   const ScanRequest& request_;
   const uint64_t skipped_max_;
+  const rocksdb::Slice end_{request_.until};
+  Time late_ = Time::max();
   const rocksdb::Snapshot* snapshot_ = nullptr;
   const Bodies* bodies_ = nullptr;
   std::unique_ptr<rocksdb::Iterator> old_bodies_;

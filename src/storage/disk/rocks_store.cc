@@ -9,6 +9,7 @@
 #endif
 
 #include <algorithm>
+#include <chrono>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
@@ -50,6 +51,10 @@ constexpr uint64_t kLoadedTogetherBytes = 256u << 10;
 constexpr size_t kReadBudgetBytes = 4u << 20;
 constexpr size_t kReadCostMin = 4096;
 thread_local size_t read_budget_bytes = 0;
+// And how long it reads pages. A walk of many pages then goes on at a worker, and others get a
+// turn.
+constexpr std::chrono::microseconds kScanBudget(1000);
+thread_local std::chrono::nanoseconds scan_budget(0);
 
 rocksdb::Slice SliceOf(std::string_view bytes) { return {bytes.data(), bytes.size()}; }
 
@@ -248,7 +253,10 @@ void RocksStore::Close() {
   database_->Close();
 }
 
-void RocksStore::RenewReadBudget() { read_budget_bytes = kReadBudgetBytes; }
+void RocksStore::RenewReadBudget() {
+  read_budget_bytes = kReadBudgetBytes;
+  scan_budget = kScanBudget;
+}
 
 Found RocksStore::Get(Column column, std::string_view key, std::string* value) {
   return GetAtOnce(column, key, value, Wanted::kWhole);
@@ -349,8 +357,7 @@ rocksdb::Status RocksStore::ReadValid(rocksdb::DB& db, rocksdb::ColumnFamilyHand
 
 rocksdb::Status RocksStore::ReadValidPage(rocksdb::DB& db, const ScanRequest& request,
                                           const rocksdb::Snapshot* snapshot, Page* page) const {
-  const bool is_of_records = request.column == Column::kRecords;
-  const bool wants_bodies = is_of_records && !request.omits_bodies;
+  const bool wants_bodies = request.column == Column::kRecords && !request.omits_bodies;
   std::optional<ValueLog::Pin> pin;
   std::optional<rocksdb::ManagedSnapshot> own;
   if (wants_bodies && snapshot == nullptr) {
@@ -360,11 +367,16 @@ rocksdb::Status RocksStore::ReadValidPage(rocksdb::DB& db, const ScanRequest& re
   RocksIndex index(*database_, snapshot);
   BodyReader log(segments_, index);
   const PageReader::Bodies bodies{database_->HandleOf(Column::kBodies), log};
-  rocksdb::Status status =
+  const rocksdb::Status status =
       PageReader(db, database_->HandleOf(request.column), request)
           .Read(page, snapshot, wants_bodies && bodies.column != nullptr ? &bodies : nullptr);
+  return status.ok() ? CheckPage(request, page) : status;
+}
+
+rocksdb::Status RocksStore::CheckPage(const ScanRequest& request, Page* page) const {
+  rocksdb::Status status;
   for (auto entry = page->begin(); entry != page->end() && status.ok(); ++entry) {
-    if (is_of_records && request.omits_bodies) TakeLocator(&entry->value);
+    if (request.column == Column::kRecords && request.omits_bodies) TakeLocator(&entry->value);
     status = CheckEntry(settings_, request.column, entry->key, entry->value, request.omits_bodies);
   }
   return status;
@@ -480,6 +492,25 @@ Page RocksStore::Scan(const ScanRequest& request) {
     return ReadValidPage(db, request, nullptr, &page);
   });
   return page;
+}
+
+// Errors are for Scan to meet.
+std::optional<Page> RocksStore::TryScan(const ScanRequest& request) {
+  if (scan_budget.count() <= 0 || !scan_odds_.IsWorthALook()) return std::nullopt;
+  const auto begun = std::chrono::steady_clock::now();
+  const rocksdb::ReadTier tier =
+      PageCacheOnly::IsAdvisable() ? rocksdb::kReadAllTier : rocksdb::kBlockCacheTier;
+  Page page;
+  const auto read = [&](rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle) {
+    PageCacheOnly scope;
+    const rocksdb::Status status =
+        PageReader(db, handle, request).TryRead(&page, tier, begun + kScanBudget);
+    return scope.is_refused() ? rocksdb::Status::Incomplete() : status;
+  };
+  const bool is_read = database_->Read(request.column, read).ok() && CheckPage(request, &page).ok();
+  scan_odds_.Note(is_read);
+  scan_budget -= std::chrono::steady_clock::now() - begun;
+  return is_read ? std::optional(std::move(page)) : std::nullopt;
 }
 
 void RocksStore::ReadColumn(Column column, ReadSnapshot read) {

@@ -73,6 +73,9 @@ class RocksStore : public Store {
   std::vector<std::string> LoadAll(Column column, std::span<const std::string_view> keys) override;
   std::vector<std::string> LoadHeaders(std::span<const std::string_view> keys) override;
   Page Scan(const ScanRequest& request) override;
+  // Scan for a loop, of records without their bodies. Nothing: the page needs the disk or takes
+  // long, or the loop has spent its time for pages since RenewReadBudget.
+  std::optional<Page> TryScan(const ScanRequest& request);
   void ReadColumn(Column column, ReadSnapshot read) override;
   bool Freeze(uint64_t snapshot, uint64_t frozen_ms_max) override;
   bool Thaw(uint64_t snapshot) override { return commit_thread_->freezes().End(snapshot); }
@@ -149,6 +152,7 @@ class RocksStore : public Store {
                             bool omits_body = false) const;
   rocksdb::Status ReadValidPage(rocksdb::DB& db, const ScanRequest& request,
                                 const rocksdb::Snapshot* snapshot, Page* page) const;
+  rocksdb::Status CheckPage(const ScanRequest& request, Page* page) const;
   rocksdb::Status ReadBody(std::string_view key, const Locator& locator, std::string* value,
                            const rocksdb::Snapshot* snapshot = nullptr) const;
   void ReadBodiesTogether(std::span<const std::string> keys, std::vector<size_t>* wanted,
@@ -176,6 +180,7 @@ class RocksStore : public Store {
   std::atomic<bool> started_{false};
   MemoryOdds block_cache_odds_, page_cache_odds_;
   MemoryOdds header_odds_, locator_odds_;  // headers may all be in memory while no body is
+  MemoryOdds scan_odds_;
   std::atomic<uint64_t> lookups_{0};
   std::atomic<uint64_t> loads_{0};
   std::atomic<uint64_t> found_{0};

@@ -121,6 +121,7 @@ class PageCacheFile : public rocksdb::FSRandomAccessFile {
   }
 
   IOStatus Prefetch(uint64_t offset, size_t bytes, const IOOptions&, IODebugContext*) override {
+    if (page_cache_scope != nullptr) return IOStatus::OK();  // it may wait for a busy device
     std::optional<OpeningStep> step;
     if (opening_reads_ > 0) step.emplace();
     Advise(static_cast<off_t>(offset), bytes, POSIX_FADV_WILLNEED);

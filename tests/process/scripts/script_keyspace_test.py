@@ -241,6 +241,32 @@ def test_at_the_cluster_port_a_script_sees_the_keys_of_its_node(directory):
         assert client("eval", script, 1, "{foo}a") == [12182, 1, [b"{foo}a"]]
 
 
+def test_on_one_node_a_slow_script_ends_although_its_keys_keep_changing(directory):
+    server = start(directory, 1)[0]
+    done, increments = threading.Event(), []
+    script = """
+        local sum = 0
+        for _, key in ipairs(redis.call('keys', 'n:*')) do sum = sum + redis.call('getset', key, 0) end
+        for i = 1, 3e6 do end
+        return sum"""
+
+    def increment():
+        with server.client(timeout=60.0) as client:
+            while not done.is_set():
+                increments.append(client("incr", f"n:{len(increments) % 1000}"))
+
+    with server.client(timeout=60.0) as client:
+        set_all(client, ((f"n:{i}", 0) for i in range(1000)))
+        thread = threading.Thread(target=increment)
+        thread.start()
+        try:
+            taken = sum(client("eval", script, 0) for _ in range(2))
+        finally:
+            done.set()
+            thread.join()
+        assert taken + client("eval", script, 0) == len(increments)
+
+
 def test_a_script_that_wants_keys_without_end_can_be_killed(directory):
     server = start(directory, 1)[0]
     replies = []

@@ -264,6 +264,16 @@ TEST_F(KeyspaceTest, ADatabaseOfOneKeyIsReadInOneSlot) {
   }
 }
 
+TEST_F(KeyspaceTest, ScansFollowTheSlotsThatAreFilledAndEmptied) {
+  Fill(100);
+  EXPECT_EQ(WorkOf({"KEYS", "*"}, 1).read, 0u);
+  const auto keys = Fill(100, 1);
+  EXPECT_EQ(ScanAll({}, 1), keys);
+  for (const auto& [key, once] : keys) Run({"DEL", key}, 1);
+  EXPECT_TRUE(ScanAll({}, 1).empty());
+  EXPECT_EQ(WorkOf({"KEYS", "*"}, 1).read, 0u);
+}
+
 TEST_F(KeyspaceTest, OnlyKeysThatMatchLeaveTheStore) {
   Fill(5000);
   const Work work = WorkOf({"KEYS", "key499?"});

@@ -66,6 +66,26 @@ TEST_F(AloneTest, WhatCommandsWriteAsOneIsOneBatch) {
   EXPECT_EQ(Run({"DBSIZE"}).integer, 4);
 }
 
+TEST_F(AloneTest, AScriptGetsItsUndeclaredKeysAsItRuns) {
+  for (int i = 0; i < 100; ++i) Run({"SET", std::to_string(i), std::to_string(i + 1)});
+  const std::string follows =
+      "local key = '0' for i = 1, 100 do key = redis.call('getdel', key) end return key";
+  const uint64_t before = store_.last_sequence();
+  EXPECT_EQ(RunGroup({{"EVAL", follows, "0"}}), "*1\r\n$3\r\n100\r\n") << "it needs no dry run";
+  EXPECT_EQ(store_.last_sequence(), before + 1);
+  EXPECT_EQ(Run({"DBSIZE"}).integer, 3);
+}
+
+TEST_F(AloneTest, AScriptWaitsForAnUndeclaredKeyThatIsBeingWritten) {
+  CachedRecord* const entry = EntryOf("b");
+  ++entry->pins;
+  EXPECT_EQ(RunGroup({{"EVAL", "redis.call('del', 'a') return redis.call('del', 'b')", "0"}}), "");
+  --entry->pins;
+  EXPECT_EQ(Values(), (Texts{"1", "2", "3"}));
+  node_->OnTick(now_ms_);
+  EXPECT_EQ(Run({"DBSIZE"}).integer, 1);
+}
+
 TEST_F(AloneTest, WhatOnlyReadsWritesNothing) {
   const uint64_t before = store_.last_sequence();
   EXPECT_EQ(RunGroup({{"GET", "a"}, {"MGET", "b", "c"}, {"DEL", "x"}}),

@@ -68,6 +68,21 @@ class PageReaderTest : public ::testing::Test {
   decltype(ScanRequest::skip_to) skip_to_;
 };
 
+TEST_F(PageReaderTest, ALoopGivesUpOnManyDeletedKeysOnTheDiskAndWhenItIsLate) {
+  const auto is_read = [this](const ScanRequest& request, PageReader::Time late) {
+    Page page;
+    PageReader reader(*db_, db_->DefaultColumnFamily(), request);
+    return reader.TryRead(&page, rocksdb::kBlockCacheTier, late).ok();
+  };
+  const ScanRequest last{.from = "z", .until = {}};
+  for (int i = 0; i < 100; ++i) ASSERT_TRUE(db_->Put({}, "z" + std::to_string(i), "v").ok());
+  EXPECT_TRUE(is_read(last, PageReader::Time::max()));
+  EXPECT_FALSE(is_read(last, PageReader::Time()));
+  EXPECT_FALSE(is_read({}, PageReader::Time::max()));
+  ASSERT_TRUE(db_->Flush({}).ok());
+  EXPECT_FALSE(is_read(last, PageReader::Time::max()));
+}
+
 TEST_F(PageReaderTest, FindsAllThatLivesAmongWhatIsDeleted) {
   EXPECT_EQ(ReadAll(50'000, 1000), live_) << "few are deleted";
   EXPECT_EQ(ReadAll(100, 1000), live_) << "many are";

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -114,6 +115,7 @@ class RocksStoreModel : public testing::TestWithParam<uint64_t> {
   }
 
   void ReadSome() {
+    TryScanSome();
     std::vector<std::string> keys(1 + random_.Below(32)), values;
     for (std::string& key : keys) key = DrawKey();
     const std::vector<Found> found = store_->TryLoad(keys, &values);
@@ -134,6 +136,19 @@ class RocksStoreModel : public testing::TestWithParam<uint64_t> {
     if (!HasHeader(value) || !model_.contains(keys[0])) return;
     const std::string_view key[] = {keys[0]};
     EXPECT_EQ(store_->LoadHeaders(key).at(0), MakeHeader(ContentOfHeader(value)));
+  }
+
+  void TryScanSome() {
+    const ScanRequest request{
+        .from = DrawKey(), .until = {}, .entries_max = 1 + random_.Below(8), .omits_bodies = true};
+    store_->RenewReadBudget();
+    const std::optional<Page> tried = store_->TryScan(request);
+    if (!tried.has_value()) return;
+    const Page page = store_->Scan(request);
+    EXPECT_EQ(tried->next, page.next);
+    EXPECT_TRUE(std::ranges::equal(*tried, page, [](const Entry& a, const Entry& b) {
+      return a.key == b.key && a.value == b.value;
+    }));
   }
 
   void ScanAll() {

@@ -39,6 +39,18 @@ TEST_F(RocksStoreTest, ReadsBackWhatIsDurable) {
   EXPECT_EQ(store_->Get(Column::kRecords, "a", &value), Found::kMissing);
 }
 
+TEST_F(RocksStoreTest, ALoopReadsPagesOnlyForAMomentOfEachTurn) {
+  CommitNow(*store_, PutBatch("a", "1"));
+  const ScanRequest request{.from = {}, .until = {}, .omits_bodies = true};
+  for (int turn = 0; turn < 2; ++turn) {
+    store_->RenewReadBudget();
+    EXPECT_EQ(store_->TryScan(request).value_or(Page()).size(), 1u);
+    int pages = 0;
+    while (pages < 100'000 && store_->TryScan(request).has_value()) ++pages;
+    EXPECT_LT(pages, 100'000);
+  }
+}
+
 TEST_F(RocksStoreTest, KnowsAfterARestartHowMuchIsDead) {
   Random random(1);
   std::string value;
