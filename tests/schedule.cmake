@@ -15,7 +15,7 @@ set(KINDRED_SIDE_BY_SIDE
   s3_providers restore replica_roles redis_version
   startup_import disk_damage swapdb avg_ttl key_events report redis_settings refusals
   released_data older_peers install package surroundings config links subcommands command_list
-  key_uses secrets headers migration finalize pushes queued_commands cold_reads bench_commands)
+  key_uses secrets headers migration finalize pushes queued_commands renames cold_reads bench_commands)
 
 # These are left to `make test-long`: a whole test, or with test:pattern the cases whose names match.
 # Every feature keeps a case with real processes in `make test`.
@@ -85,6 +85,7 @@ set(KINDRED_LONG
   search_cluster:*joins_or*,*frees_its*
   search_twin:*one_version*
   sites:*repairs_a_node*,*large_hash*,*combines_keys*,*home_site_of_three,*second_site*
+  renames:*each_of_three*
   staged_copies:*restore_is_staged*,*survives_the_death*,*keeps_changing*
   streams:*redis_8
   succession:*a_deep_repair*,*while_clients_write,*not_a_second_one,*another_node_is_away,*a_segment*

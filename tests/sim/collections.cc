@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <map>
+#include <set>
 
 #include "causal/collection_head.h"
 #include "replica/stored_entries.h"
@@ -19,9 +20,10 @@ constexpr uint64_t kLastRoundUs = 400'000;
 void IgnoreReply(OpOutcome, const ReplyNode&) {}
 
 // For each tree, the pages that the node has beyond those that its root counts. A root that still
-// has detached pages counts none.
+// has detached pages counts none. An owner page counts only if no root names its tree.
 std::map<Dot, int64_t> SurplusPagesOf(TestNode& node) {
   std::map<Dot, int64_t> surplus;
+  std::set<Dot> named;
   const ClusterView& view = node.node().view();
   node.store().Sync();
   for (const Entry& entry : node.store().Scan({Column::kRecords, {}, {}, SIZE_MAX, SIZE_MAX})) {
@@ -32,8 +34,10 @@ std::map<Dot, int64_t> SurplusPagesOf(TestNode& node) {
     const CollectionHead head = CollectionHead::Of(*newest);
     if (!HasDetachedPages(newest->kind, newest->payload))
       surplus[head.tree] -= static_cast<int64_t>(head.pages);
-    if (newest->kind == Kind::kPage)
-      ++surplus[PageName::Decode(SplitRecordKey(entry.key)->key)->tree];
+    named.insert(head.tree);
+    if (newest->kind != Kind::kPage) continue;
+    const PageName page = *PageName::Decode(SplitRecordKey(entry.key)->key);
+    if (page.number != kOwnerPage || !named.contains(page.tree)) ++surplus[page.tree];
   }
   return surplus;
 }
@@ -45,6 +49,7 @@ void Collections::Run(size_t node) {
   if (world_.documents() && random.Chance(0.7)) return documents_.Run(node);
   if (world_.long_commands() && random.Chance(0.4)) return trims_.Run(node);
   if (random.Chance(0.15)) return copies_.Run(node);
+  if (random.Chance(0.15)) return renames_.Run(node);
   const uint64_t kind = random.Below(world_.stand_ins() ? 16 : 10);
   for (uint64_t left = 1 + random.Below(3); left > 0; --left) {
     if (kind < 3) {
@@ -108,7 +113,8 @@ std::string Collections::WrongPages() {
 void Collections::Finish() {
   const uint64_t begin_us = world_.now_us();
   const auto is_audited = [&] {
-    return std::min({queue_.audited_us(), carts_.audited_us(), copies_.audited_us()}) >= begin_us;
+    return std::min({queue_.audited_us(), carts_.audited_us(), copies_.audited_us(),
+                     renames_.audited_us()}) >= begin_us;
   };
   for (int round = 0; round < kLastRoundsMax && !is_audited(); ++round) {
     size_t node = world_.random().Below(world_.size());
@@ -116,6 +122,7 @@ void Collections::Finish() {
     queue_.Audit(node);
     carts_.Audit(node);
     copies_.Audit(node);
+    renames_.Audit(node);
     if (world_.long_commands()) trims_.Audit(node);
     if (world_.documents()) documents_.Audit(node);
     registers_.ReadAll(node, true, false);

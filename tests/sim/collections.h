@@ -31,7 +31,8 @@ class Collections {
         queue_(world, calls_, timeout_ms),
         registers_(world, calls_, timeout_ms),
         carts_(world, calls_, timeout_ms),
-        copies_(world, calls_, timeout_ms),
+        copies_(world, calls_, timeout_ms, {"kr0", "kr1"}),
+        renames_(world, calls_, timeout_ms, {"{kr}0", "{kr}1", "{kr}2", "{kr}3", "{kr}4"}),
         trims_(world, calls_, timeout_ms),
         documents_(world, calls_, timeout_ms) {}
 
@@ -64,7 +65,7 @@ class Collections {
   JobQueue queue_;
   ElementRegisters registers_;
   Carts carts_;
-  Copies copies_;
+  Copies copies_, renames_;
   Trims trims_;
   Documents documents_;
   uint64_t last_dozen_ = 0;

@@ -14,8 +14,10 @@ constexpr uint64_t kCopiedDozensMax = 6;
 }  // namespace
 
 void Copies::Run(size_t node) {
-  const bool is_forth = world_.random().Chance(0.5);
-  const std::string from = is_forth ? "kr0" : "kr1", to = is_forth ? "kr1" : "kr0";
+  const uint64_t first = world_.random().Below(keys_.size());
+  const std::string& from = keys_[first];
+  const std::string& to =
+      keys_[(first + 1 + world_.random().Below(keys_.size() - 1)) % keys_.size()];
   const uint64_t kind = world_.random().Below(8);
   if (kind < 2 && dozens_ < kCopiedDozensMax) return Add(node, from);
   if (kind == 2) return Audit(node);
@@ -49,8 +51,9 @@ void Copies::Audit(size_t node) {
       if (count != kCopiedDozen) calls_.Complain("a copy has lost dozen " + std::to_string(dozen));
     }
   };
-  world_.Command(node, {"sunion", "kr0", "kr1"}, Consistency(), timeout_ms_,
-                 calls_.Hear(node, check), kCopiesDb);
+  std::vector<std::string> args = {"sunion"};
+  args.insert(args.end(), keys_.begin(), keys_.end());
+  world_.Command(node, args, Consistency(), timeout_ms_, calls_.Hear(node, check), kCopiesDb);
 }
 
 }  // namespace kindred

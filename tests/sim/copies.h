@@ -1,7 +1,7 @@
-// Clients that rename and unite two sets in different slots, kr0 and kr1, while others add members
-// to them by the dozen. All but the smallest copies are staged. No command takes a member out of
-// both sets, so in the end they have every dozen that was acknowledged; and a reader finds all
-// members of a dozen or none.
+// Clients that rename and unite some sets, while others add members to them by the dozen. All but
+// the smallest copies are staged, and a rename within a slot hands the pages over. No command takes
+// a member out of all sets, so in the end they have every dozen that was acknowledged; and a reader
+// finds all members of a dozen or none.
 #ifndef KINDRED_TESTS_SIM_COPIES_H_
 #define KINDRED_TESTS_SIM_COPIES_H_
 
@@ -9,6 +9,8 @@
 #include <cstdint>
 #include <set>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "tests/sim/open_calls.h"
 
@@ -16,11 +18,11 @@ namespace kindred {
 
 class Copies {
  public:
-  Copies(World& world, OpenCalls& calls, uint64_t timeout_ms)
-      : world_(world), calls_(calls), timeout_ms_(timeout_ms) {}
+  Copies(World& world, OpenCalls& calls, uint64_t timeout_ms, std::vector<std::string> keys)
+      : world_(world), calls_(calls), timeout_ms_(timeout_ms), keys_(std::move(keys)) {}
 
   void Run(size_t node);
-  // Reads both sets as one.
+  // Reads all sets as one.
   void Audit(size_t node);
   // When the last audit that was answered began.
   uint64_t audited_us() const { return audited_us_; }
@@ -31,6 +33,7 @@ class Copies {
   World& world_;
   OpenCalls& calls_;
   const uint64_t timeout_ms_;
+  const std::vector<std::string> keys_;
   uint64_t dozens_ = 0;
   std::set<uint64_t> acknowledged_;
   uint64_t audited_us_ = 0;

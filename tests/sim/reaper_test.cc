@@ -2,13 +2,18 @@
 // there (maintenance/reaper.h).
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
+#include "base/upgrade.h"
+#include "replica/stored_entries.h"
 #include "request/locate.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/sabotage.h"
+#include "tests/sim/upgraded_cluster.h"
 #include "tests/sim/world.h"
+#include "value/pages.h"
 
 namespace kindred {
 namespace {
@@ -72,6 +77,65 @@ std::string WrongStagedCopy(uint64_t seed, const Rules& rules) {
 
 TEST(ReapingSabotage, AStagedTreeStaysWhileItHasItsAnchor) {
   EXPECT_TRUE(IsCaughtWithin(40, &Rules::heed_anchors, WrongStagedCopy));
+}
+
+// Whether the node has a live page, or with `only_owner_pages` one of those.
+bool HasPages(Operator& op, size_t node, bool only_owner_pages = false) {
+  MemoryStore& store = op.world().node(node).store();
+  store.Sync();
+  const auto is_one = [&](const Entry& entry) {
+    const Record record = RecordOfEntry(entry);
+    return Newest(record) != nullptr && Newest(record)->kind == Kind::kPage &&
+           (!only_owner_pages || IsOwnerPage(SplitRecordKey(entry.key)->key));
+  };
+  return std::ranges::any_of(store.Scan({Column::kRecords, {}, {}, SIZE_MAX, SIZE_MAX}), is_one);
+}
+
+// The reaper asks for the owner of a list that gets another name all the time.
+std::string WrongRenamedList(uint64_t seed, const Rules& rules) {
+  WorldOptions options;
+  options.rules = rules;
+  options.calm = options.collections = true;
+  Operator op(seed, options);
+  std::vector<std::string> push = {"rpush", "{a}0"};
+  push.resize(42, std::string(60, 'x'));
+  op.Ask(0, push);
+  const std::string elements = op.Ask(0, {"lrange", "{a}0", "0", "-1"});
+  std::string name = "{a}0";
+  for (int renames = 1; renames < 200; ++renames) {
+    const std::string next = "{a}" + std::to_string(renames % 2);
+    if (op.Ask(0, {"rename", name, next}) == "+OK\r\n") name = next;
+  }
+  op.Wait(3);
+  if (const std::string list = op.Ask(0, {"lrange", name, "0", "-1"}); list != elements)
+    return "the list is " + list;
+  op.Ask(0, {"del", name});
+  const auto is_reaped = [&] { return !HasPages(op, 0) && !HasPages(op, 1) && !HasPages(op, 2); };
+  return op.WaitUntil(is_reaped, 20) ? "" : "its pages stay";
+}
+
+TEST(ReapingSabotage, ARenamedTreeIsFoundByItsOwnerPage) {
+  EXPECT_TRUE(IsCaughtWithin(5, &Rules::follow_renames, WrongRenamedList));
+}
+
+TEST(ReapingSabotage, AnOwnerThatWasRenamedMeanwhileDoesNotCount) {
+  EXPECT_TRUE(IsCaughtWithin(40, &Rules::reread_owners, WrongRenamedList));
+}
+
+TEST(Renaming, HandsPagesOverOnlyOnceTheUpgradeIsFinalized) {
+  UpgradedCluster cluster(1, {}, kFormatOfPreviousRelease);
+  std::vector<std::string> push = {"rpush", "{a}0"};
+  push.resize(502, std::string(60, 'x'));
+  EXPECT_EQ(cluster.Ask(0, push), ":500\r\n");
+  EXPECT_EQ(cluster.Ask(0, {"rename", "{a}0", "{a}1"}), "+OK\r\n");
+  cluster.Wait(2);
+  EXPECT_TRUE(HasPages(cluster, 0));
+  EXPECT_FALSE(HasPages(cluster, 0, /*only_owner_pages=*/true));
+  EXPECT_EQ(cluster.Finalize(0), "");
+  cluster.Wait(2);
+  EXPECT_EQ(cluster.Ask(0, {"rename", "{a}1", "{a}2"}), "+OK\r\n");
+  cluster.Wait(2);
+  EXPECT_TRUE(HasPages(cluster, 0, /*only_owner_pages=*/true));
 }
 
 // A flush reaches the nodes only after a later write, which has kept most pages of the list.

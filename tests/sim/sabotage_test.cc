@@ -57,11 +57,12 @@ TEST(SabotageSearch, NeedsSeveralSeedsThatPassWithTheRule) {
 // golden/frame_test.cc.
 // The rules for members that are down have theirs in outage_test.cc.
 // CheckReads needs write skew, which batch_test.cc has. ConfirmOwners, FlushTrees and HeedAnchors
-// have their stories in reaper_test.cc. LocalAcks has its story in sites_test.cc, HeedPolls in
-// settler_test.cc, and StandInActors in stand_in_edits_test.cc. The rules of retries have theirs in
-// golden/retry_test.cc. ForgetShares, QueueLarge, QueueAcrossLoops, CountAfterVerdicts and GiveWay
-// have theirs in golden/transaction_test.cc, AwaitShareReplicas in decisions_test.cc,
-// RunAfterArrival in group_queue_test.cc, and SettlePresent in vnode_generation_test.cc.
+// have their stories in reaper_test.cc, as has RereadOwners. LocalAcks has its story in
+// sites_test.cc, HeedPolls in settler_test.cc, and StandInActors in stand_in_edits_test.cc. The
+// rules of retries have theirs in golden/retry_test.cc. ForgetShares, QueueLarge, QueueAcrossLoops,
+// CountAfterVerdicts and GiveWay have theirs in golden/transaction_test.cc, AwaitShareReplicas in
+// decisions_test.cc, RunAfterArrival in group_queue_test.cc, and SettlePresent in
+// vnode_generation_test.cc.
 INSTANTIATE_TEST_SUITE_P(
     Rules, Sabotage,
     testing::Values(
@@ -100,7 +101,7 @@ INSTANTIATE_TEST_SUITE_P(
         Variant{"StreamMerges", false, 500}, Variant{"VoteByShare", false, 2000},
         Variant{"PrepareAll", false, 2000}, Variant{"ReadUnlessBlind", false, 500},
         Variant{"SettleFinished", false, 1000}, Variant{"SloppyOnRequest", false, 2000},
-        Variant{"ShareTime", false, 500}),
+        Variant{"ShareTime", false, 500}, Variant{"FollowRenames", false, 500}),
     [](const auto& variant) { return variant.param.rule; });
 
 }  // namespace

@@ -130,6 +130,8 @@ inline constexpr RuleName kRuleNames[] = {
     {"VoidMissedPages", &Rules::void_missed_pages},
     {"FlushTrees", &Rules::flush_trees},
     {"ConfirmOwners", &Rules::confirm_owners},
+    {"FollowRenames", &Rules::follow_renames},
+    {"RereadOwners", &Rules::reread_owners},
     {"PruneSources", &Rules::prune_sources},
     {"HeedAnchors", &Rules::heed_anchors},
     {"WatchSources", &Rules::watch_sources},
@@ -244,7 +246,8 @@ inline bool LeaveOut(std::string_view name, WorldOptions* options) {
                            Sabotaged(rules.void_missed_pages) || Sabotaged(rules.flush_trees) ||
                            Sabotaged(rules.confirm_owners) || Sabotaged(rules.merge_edits) ||
                            Sabotaged(rules.stand_in_actors) || Sabotaged(rules.heed_anchors) ||
-                           Sabotaged(rules.watch_sources);
+                           Sabotaged(rules.watch_sources) || Sabotaged(rules.follow_renames) ||
+                           Sabotaged(rules.reread_owners);
     if (Sabotaged(rules.prune_sources))
       options->collections = options->long_commands = options->healing = true;
     options->stand_ins = options->stand_ins || Sabotaged(rules.stand_in_actors) ||

@@ -16,6 +16,7 @@ namespace kindred {
 
 void PageTally::Add(std::string_view record_key, std::string_view record, uint64_t time_ms) {
   if (IsPageKey(record_key)) {
+    if (IsOwnerPage(SplitRecordKey(record_key)->key)) return;
     const auto tree = awaited_.find(TreePrefixOf(record_key));
     if (tree != awaited_.end() && --tree->second.pages == 0) awaited_.erase(tree);
     return;

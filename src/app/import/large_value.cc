@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <deque>
 #include <functional>
-#include <iterator>
 #include <utility>
 
 #include "fmt/format.h"
@@ -52,16 +51,22 @@ absl::Status LargeValue::SendOrSpool(const PartWriter::Request& request) {
   return is_spooling_ ? Spool(transaction) : SendInOrder(transaction);
 }
 
-absl::Status LargeValue::Add(const RdbObject& part) {
+absl::Status LargeValue::Add(RdbObject& part) {
   if (part.kind == Kind::kString) NoteFirstByte(part.string);
   size_ += part.ElementCount() + part.string.size();
   is_spooling_ = part.kind == Kind::kStream || part.kind == Kind::kBloom;
-  if (!part.NeedsElements() || part.kind == Kind::kList) return writer_.Add(part);
-  return is_sorting_ ? Sort(part) : Gather(part);
+  return part.NeedsElements() ? Gather(part) : writer_.Add(part);
 }
 
-absl::Status LargeValue::Finish(const RdbObject& last_part, uint64_t expires_ms) {
+absl::Status LargeValue::Finish(RdbObject& last_part, uint64_t expires_ms,
+                                const RetryingClient::OnRejected& on_rejected) {
   absl::Status status = Add(last_part);
+  if (!gathered_.empty()) {
+    if (size_ == 0) return target_.Send({"DEL", key_});  // All fields of a hash may have expired.
+    const std::string payload = PayloadOfParts(std::exchange(gathered_, {}));
+    return target_.SendOrSkip(
+        {"RESTORE", key_, std::to_string(expires_ms), payload, "REPLACE", "ABSTTL"}, on_rejected);
+  }
   is_spooling_ = false;
   if (status.ok()) status = writer_.Begin(last_part);
   if (status.ok()) status = SendSpooled();
@@ -86,36 +91,27 @@ void LargeValue::NoteFirstByte(std::string_view bytes) {
   }
 }
 
-absl::Status LargeValue::Gather(const RdbObject& part) {
-  gathered_.kind = part.kind;
+absl::Status LargeValue::Gather(RdbObject& part) {
   gathered_bytes_ += BytesOfPart(part);
-  if (gathered_bytes_ <= std::min({kGatheredBytesMax, target_.argument_bytes_max(),
-                                   target_.command_bytes_max() / 2})) {
-    std::ranges::copy(part.elements, std::back_inserter(gathered_.elements));
-    std::ranges::copy(part.fields, std::back_inserter(gathered_.fields));
-    std::ranges::copy(part.members, std::back_inserter(gathered_.members));
+  gathered_.push_back(std::move(part));
+  if (gathered_bytes_ <=
+      std::min({kGatheredBytesMax, target_.argument_bytes_max(), target_.command_bytes_max() / 2}))
     return absl::OkStatus();
+  for (const RdbObject& each : std::exchange(gathered_, {})) {
+    if (absl::Status status = WriteOrSort(each); !status.ok()) return status;
   }
-  is_sorting_ = true;
-  absl::Status status = Sort(std::exchange(gathered_, {}));
-  return status.ok() ? Sort(part) : status;
+  return absl::OkStatus();
 }
 
-absl::Status LargeValue::Sort(const RdbObject& part) {
+absl::Status LargeValue::WriteOrSort(const RdbObject& part) {
+  if (part.kind == Kind::kList) return writer_.Add(part);
   absl::Status status = by_hash_.Add(part);
   return status.ok() && part.kind == Kind::kSortedSet ? by_score_.Add(part) : status;
 }
 
-// All fields of a hash may have expired.
-absl::Status LargeValue::RestoreGathered() {
-  if (gathered_.ElementCount() == 0) return SendInOrder({"DEL", key_});
-  const std::string payload = UnorderedPayload(std::exchange(gathered_, {}));
-  return SendInOrder({"RESTORE", key_, "0", payload, "REPLACE"});
-}
-
 absl::Status LargeValue::FinishUnordered(Kind kind) {
-  if (!is_sorting_) return has_written_ ? absl::OkStatus() : RestoreGathered();
   if (kind == Kind::kSortedSet) return BuildSortedSet();
+  if (kind != Kind::kSet && kind != Kind::kHash) return absl::OkStatus();
   return SendSorted(by_hash_, kUnorderedElementsMax,
                     std::bind_front(&LargeValue::AddElements, this));
 }

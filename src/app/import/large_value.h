@@ -2,10 +2,11 @@
 // written (import/part_writer.h), and checks the result. The key is visible meanwhile, and gets its
 // expiry time last.
 //
-// A set, hash or sorted set is gathered in memory up to a limit. If it ends there, it is written by
-// one RESTORE, which builds its trees bottom-up. Beyond the limit it is added in the order of its
-// pages (import/page_order.h), so its trees still grow page by page. A sorted set is sent once for
-// each of its two orders, with ZBUILD; or with ZADD, if the target refuses that.
+// A list, set, hash or sorted set is gathered in memory up to a limit. If it ends there, it is one
+// RESTORE, which builds its trees bottom-up, and whose reply is not awaited. Beyond the limit it is
+// added in the order of its pages (import/page_order.h), so its trees still grow page by page. A
+// sorted set is sent once for each of its two orders, with ZBUILD; or with ZADD, if the target
+// refuses that.
 //
 // In RDB a stream's groups follow its entries, and a Bloom filter's layout follows its bits. They
 // have to be written first, so the requests for the rest wait in a temporary file.
@@ -37,8 +38,10 @@ class LargeValue {
   LargeValue(RetryingClient& target, const LoadOptions& options, std::string key);
   LargeValue(const LargeValue&) = delete;
 
-  absl::Status Add(const RdbObject& part);
-  absl::Status Finish(const RdbObject& last_part, uint64_t expires_ms);
+  // Both may take the part's elements.
+  absl::Status Add(RdbObject& part);
+  absl::Status Finish(RdbObject& last_part, uint64_t expires_ms,
+                      const RetryingClient::OnRejected& on_rejected);
   // Deletes what has been written.
   absl::Status Abandon();
 
@@ -47,10 +50,9 @@ class LargeValue {
   absl::Status SendInOrder(const Request& request, RetryingClient::Harmless harmless = {});
   absl::Status SendOrSpool(const PartWriter::Request& request);
   void NoteFirstByte(std::string_view bytes);
-  absl::Status Gather(const RdbObject& part);
-  absl::Status RestoreGathered();
+  absl::Status Gather(RdbObject& part);
   absl::Status FinishUnordered(Kind kind);
-  absl::Status Sort(const RdbObject& part);
+  absl::Status WriteOrSort(const RdbObject& part);
   absl::Status SendSorted(PageOrder& order, size_t elements_max, PageOrder::OnPiece send);
   absl::Status AddElements(const RdbObject& part);
   void NoteFirstField(const RdbObject& part);
@@ -76,9 +78,8 @@ class LargeValue {
   // The size of a hash says nothing if fields expire. Of each request, this has the field that
   // lives longest, if it outlives all before it. The first that has not expired must be there.
   std::vector<DumpedField> first_fields_;  // without values
-  RdbObject gathered_;
+  std::vector<RdbObject> gathered_;
   size_t gathered_bytes_ = 0;
-  bool is_sorting_ = false;  // it is too large to be gathered
   PageOrder by_hash_{PageOrder::Order::kByHash}, by_score_{PageOrder::Order::kByScore};
   std::optional<InputFile> spool_;  // (commands:length bytes:string)*, as in rdb/encoding.h
 };

@@ -49,7 +49,7 @@ absl::Status RdbLoader::OnValue(const RdbKey& key, RdbObject& value, RawObject r
   if (!large_.has_value() && (is_string || !raw.bytes.empty())) {
     status = WriteWhole(key.name, expires_ms, value, raw, has_field_expiry);
   } else if (large_rejection_.empty()) {
-    status = DeferRejection(Large(key).Finish(value, expires_ms));
+    status = DeferRejection(Large(key).Finish(value, expires_ms, on_rejected_));
   }
   if (!status.ok()) return status;
   if (!large_rejection_.empty()) return OnRejectedKey(std::exchange(large_rejection_, {}));
@@ -126,7 +126,7 @@ absl::Status RdbLoader::WriteWhole(std::string_view key, uint64_t expires_ms,
                               on_rejected_);
   }
   const std::string payload = has_field_expiry
-                                  ? ExpiringHashPayload(value.fields)
+                                  ? PayloadOfParts({&value, 1})
                                   : WithPayloadFooter(std::string(raw.bytes), raw.version);
   return target_.SendOrSkip(
       {"RESTORE", key, std::to_string(expires_ms), payload, "REPLACE", "ABSTTL"}, on_rejected_);

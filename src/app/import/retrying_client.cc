@@ -165,7 +165,7 @@ absl::Status RetryingClient::Send(const Transaction& transaction, Harmless harml
 }
 
 absl::Status RetryingClient::Flush() {
-  Dispatch(std::exchange(queued_, {}));
+  Dispatch(queued_);
   return Settle();
 }
 
@@ -239,7 +239,7 @@ absl::Status RetryingClient::Queue(const Request& request) {
       queued_.bytes.size() < kQueuedRequestBytesMax && now < queued_since_ + kQueuedFor) {
     return absl::OkStatus();
   }
-  Dispatch(std::exchange(queued_, {}));
+  Dispatch(queued_);
   const bool is_well = connections_[0].client.has_value() && failed_.requests.empty();
   return is_well ? absl::OkStatus() : Settle();
 }
@@ -283,10 +283,10 @@ void RetryingClient::Disconnect(Connection& connection, const absl::Status& why)
 }
 
 // After a failure, the rest waits for the retry.
-void RetryingClient::Dispatch(Batch batch) {
+void RetryingClient::Dispatch(Batch& batch) {
   std::vector<Request>& requests = batch.requests;
   if (!retries_ || batch.is_ordered || requests.size() <= kBatchRequestsMax)
-    return Transmit(std::move(batch));
+    return Transmit(std::exchange(batch, {}));
   std::vector<uint32_t> rounds(kSlots);
   // The rest of a crowded slot stays together, and the server runs it in segments.
   for (Request& each : requests)
@@ -304,6 +304,8 @@ void RetryingClient::Dispatch(Batch batch) {
       (failed_.requests.empty() ? part : failed_).Add(request, batch);
     Transmit(std::move(part));
   }
+  batch.bytes.clear();
+  requests.clear();
 }
 
 size_t RetryingClient::NextPartSize(absl::Span<const Request> requests) const {
@@ -405,7 +407,7 @@ absl::Status RetryingClient::Settle() {
     if (is_cancelled_ && is_cancelled_()) return absl::CancelledError("interrupted");
     failed_before = failed.requests.size();
     std::this_thread::sleep_for(kRetryPause);
-    Dispatch(std::move(failed));
+    Dispatch(failed);
   }
 }
 

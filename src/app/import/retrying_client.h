@@ -127,7 +127,8 @@ class RetryingClient {
   absl::Status RejectOversized(const Request& request);
   void Prepare(size_t index);
   void Disconnect(Connection& connection, const absl::Status& why);
-  void Dispatch(Batch batch);
+  // Leaves it empty. A large one keeps its memory, as another one is likely to follow.
+  void Dispatch(Batch& batch);
   size_t NextPartSize(absl::Span<const Request> requests) const;
   void Transmit(Batch batch);
   void ReceiveBatch();

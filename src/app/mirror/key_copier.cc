@@ -32,7 +32,7 @@ absl::StatusOr<std::string> RecodeExpiringHash(std::string_view payload, bool fo
     RdbObject hash = ParseObject(type, PayloadVersion(payload), in);
     if (for_valkey) return ValkeyHashPayload(hash.fields);
     for (DumpedField& field : hash.fields) field.expires_ms = kNever;
-    return UnorderedPayload(hash);
+    return PayloadOfParts({&hash, 1});
   } catch (const CommandError&) {
     return absl::DataLossError("the source has sent a payload that cannot be read");
   }

@@ -11,8 +11,8 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "base/bytes.h"
-#include "base/hash.h"
 #include "base/quoted.h"
 #include "causal/collection_head.h"
 #include "causal/record.h"
@@ -57,29 +57,34 @@ std::array<uint64_t, kDatabases + 1> LoadFlushed(Store& store) {
   return flushed;
 }
 
+// Of the records that are keys of clients.
+void ForEachHeader(Store& store, absl::FunctionRef<void(const Entry&, RecordHeader&)> visit) {
+  ScanRequest request;
+  request.omits_bodies = true;
+  do {
+    const Page page = store.Scan(request);
+    for (const Entry& entry : page) {
+      if (!IsRecordKey(entry.key) || FlaggedDbOf(entry.key) >= kDatabases) continue;
+      if (auto header = RecordHeader::Decode(entry.value)) visit(entry, *header);
+    }
+    request.from = page.next;
+  } while (!request.from.empty());
+}
+
 // The numbers of live keys are kept by what each write changes, so those that are missing are
 // missing there, too.
 Counts CountAgain(Store& store) {
   const auto flushed = LoadFlushed(store);
   Counts counts;
-  ScanRequest request;
-  request.omits_bodies = true;
-  while (true) {
-    const Page page = store.Scan(request);
-    for (const Entry& entry : page) {
-      const auto fields = SplitRecordKey(entry.key);
-      std::optional<RecordHeader> header = RecordHeader::Decode(entry.value);
-      const bool counts_as_key = IsRecordKey(entry.key) && fields->db < kDatabases;
-      if (!counts_as_key || !header.has_value()) continue;
-      header->DropUpTo(flushed[fields->db]);
-      const Version* newest = Newest(header->outline());
-      if (newest == nullptr || newest->kind == Kind::kTombstone) continue;
-      counts.Apply({fields->slot, fields->db, 1, newest->expires_ms != kNever ? 1 : 0, false,
-                    newest->expires_ms});
-    }
-    if (page.next.empty()) return counts;
-    request.from = page.next;
-  }
+  ForEachHeader(store, [&](const Entry& entry, RecordHeader& header) {
+    const RecordKeyFields fields = *SplitRecordKey(entry.key);
+    header.DropUpTo(flushed[fields.db]);
+    const Version* newest = Newest(header.outline());
+    if (newest == nullptr || newest->kind == Kind::kTombstone) return;
+    counts.Apply({fields.slot, fields.db, 1, newest->expires_ms != kNever ? 1 : 0, false,
+                  newest->expires_ms});
+  });
+  return counts;
 }
 
 void SetCounts(const Counts& counts, const Counts& before, Batch* batch) {
@@ -107,35 +112,26 @@ bool HasValueLog(std::span<const Entry> meta) {
   });
 }
 
-// Drops the collection that has lost this page, unless that is gone already. Its other pages are
-// left to the reaper.
-void DropOwner(Store& store, std::string_view page_key, std::set<std::string>* dropped,
-               Batch* batch) {
-  const RecordKeyFields page = *SplitRecordKey(page_key);
-  const std::optional<PageName> name = PageName::Decode(page.key);
-  if (!name.has_value()) return;
-  const std::string key =
-      RecordKeyOf({page.slot, Hash32(name->owner), WithoutPageFlag(page.db), name->owner});
-  if (dropped->contains(key)) return;
-  const std::string_view keys[] = {key};
-  const std::string stored = store.LoadHeaders(keys).front();
-  const RecordHeader header = RecordHeader::Decode(stored).value_or(RecordHeader());
-  const Version* const value = Newest(header.outline());
-  if (value == nullptr || CollectionHead::Of(*value).tree != name->tree) return;
-  batch->Delete(Column::kRecords, key);
-  if (HasHeader(stored)) batch->Delete(Column::kBodies, key);
-  dropped->insert(key);
-}
-
-// Where no replica can bring a page back, its collection could be neither read nor backed up.
+// Where no replica can bring a page back, its collection could be neither read nor backed up. Its
+// other pages are left to the reaper. A page's name does not tell the key that has it now.
 void DropWholeCollections(Store& store, Rebuilt* rebuilt) {
   std::set<std::string> dropped;
+  std::set<Dot> trees;
   for (const std::string& key : rebuilt->dropped) {
-    if (!IsPageKey(key)) dropped.insert(key);
+    if (!IsPageKey(key)) {
+      dropped.insert(key);
+    } else if (const auto name = PageName::Decode(SplitRecordKey(key)->key)) {
+      trees.insert(name->tree);
+    }
   }
-  for (const std::string& key : rebuilt->dropped) {
-    if (IsPageKey(key)) DropOwner(store, key, &dropped, &rebuilt->batch);
-  }
+  const auto drop_if_owner = [&](const Entry& entry, RecordHeader& header) {
+    const Version* const value = Newest(header.outline());
+    if (value == nullptr || !trees.contains(CollectionHead::Of(*value).tree)) return;
+    if (!dropped.insert(entry.key).second) return;
+    rebuilt->batch.Delete(Column::kRecords, entry.key);
+    if (HasHeader(entry.value)) rebuilt->batch.Delete(Column::kBodies, entry.key);
+  };
+  if (!trees.empty()) ForEachHeader(store, drop_if_owner);
   rebuilt->dropped.assign(dropped.begin(), dropped.end());
 }
 

@@ -1,6 +1,7 @@
 #include "collection/collection.h"
 
 #include <algorithm>
+#include <memory>
 #include <span>
 #include <utility>
 
@@ -17,6 +18,11 @@ constexpr size_t kHistorySection = 1;
 constexpr size_t kHeaderSection = 2;
 constexpr size_t kFirstTreeSection = 3;
 constexpr size_t kSectionsOfTree = 3;
+
+bool EndsWithRenamed(std::span<const std::string_view> sections) {
+  return sections.size() > kFirstTreeSection &&
+         (sections.size() - kFirstTreeSection) % kSectionsOfTree == 1;
+}
 
 std::string LengthOf(std::string_view section) {
   std::string length;
@@ -55,7 +61,9 @@ Collection::Collection(Kind kind, const ValueView* value, PageSource& source,
                        const CollectionWrite& write)
     : kind_(kind),
       before_(Split(value)),
-      pages_(source, owner, db, HeadOf(before_), earlier, write.pages_max),
+      renamed_(StoredRenamed()),
+      pages_(source, renamed_.has_value() ? renamed_->key : owner, db, HeadOf(before_), earlier,
+             write.pages_max),
       write_(write) {
   if (!before_.empty()) header_ = before_[kHeaderSection];
   if (!before_.empty() && is_queue()) detached_ = before_[kHistorySection];
@@ -66,18 +74,28 @@ Collection::Sections Collection::Split(const ValueView* value) {
   ByteReader in(value->payload);
   CollectionHead::Decode(in);
   Sections sections = {value->payload.str().substr(0, value->payload.size() - in.remaining())};
-  constexpr size_t kSectionsMax = kFirstTreeSection + kTreesMax * kSectionsOfTree;
+  constexpr size_t kSectionsMax = kFirstTreeSection + kTreesMax * kSectionsOfTree + 1;
   while (in.remaining() > 0 && sections.size() < kSectionsMax) sections.push_back(in.Bytes());
   const bool is_whole = sections.size() >= kFirstTreeSection &&
-                        (sections.size() - kFirstTreeSection) % kSectionsOfTree == 0;
+                        (sections.size() - kFirstTreeSection) % kSectionsOfTree <= 1;
   if (!in.AtEnd() || !is_whole) FailAsDamaged();
   return sections;
 }
 
+// An edit may come back long after its key has grown and handed its tree over. So it forgets that.
 CollectionHead Collection::HeadOf(const Sections& sections) {
   if (sections.empty()) return {};
   ByteReader in(sections.front());
-  return CollectionHead::Decode(in);
+  CollectionHead head = CollectionHead::Decode(in);
+  if (head.ancestor != 0 && head.pages == 0) head.tree = {};
+  return head;
+}
+
+std::optional<Renamed> Collection::StoredRenamed() const {
+  if (!EndsWithRenamed(before_) || HeadOf(before_).tree.time == 0) return std::nullopt;
+  const std::optional<Renamed> renamed = Renamed::Decode(before_.back());
+  if (!renamed.has_value()) FailAsDamaged();
+  return renamed;
 }
 
 size_t Collection::stored_trees() const {
@@ -142,7 +160,8 @@ void Collection::Prune() { PruneDetached(pages_, write_.pruned_pages_max, &detac
 // Pages do not name their tree, so their hashes stay as they are. Detached ones are left out.
 void Collection::CopyFrom(Collection& other) {
   CHECK(before_.empty() && kind_ == other.kind_);
-  const auto roots = std::span(other.before_).subspan(kFirstTreeSection);
+  const auto roots =
+      std::span(other.before_).subspan(kFirstTreeSection, other.stored_trees() * kSectionsOfTree);
   const bool has_pages = pages_.LeaveCopyToSource(other.pages_, roots);
   const bool is_counted = other.detached_.empty();
   if (!has_pages && is_counted) pages_.CheckChanged(other.head().pages);
@@ -158,9 +177,20 @@ void Collection::CopyFrom(Collection& other) {
   pages_.head().next_page = other.head().next_page;
 }
 
+std::string Collection::HandOver(std::string_view key, PageChanges* pages) const {
+  const uint64_t renames = renamed_.value_or(Renamed()).renames + 1;
+  *pages = {head().tree, std::string(pages_.owner()), pages_.earlier().pages};
+  pages->pages[kOwnerPage] = std::make_shared<const std::string>(Renamed{renames, key}.Encode());
+  const std::string first_owner = Renamed{renames, pages_.owner()}.Encode();
+  Sections after = before_;
+  after.resize(kFirstTreeSection + stored_trees() * kSectionsOfTree);
+  after.push_back(first_owner);
+  return Joined(after);
+}
+
 Change Collection::Finish(uint64_t expires_ms, bool is_written, PageChanges* pages) {
   Sections after = before_;
-  after.resize(std::max(after.size(), kFirstTreeSection));
+  after.resize(kFirstTreeSection + stored_trees() * kSectionsOfTree);
   for (size_t i = 0; i < kTreesMax; ++i) {
     if (trees_[i] == nullptr || (trees_[i]->empty() && i >= stored_trees())) continue;
     const Tree::Root& root = trees_[i]->Finish();
@@ -172,7 +202,9 @@ Change Collection::Finish(uint64_t expires_ms, bool is_written, PageChanges* pag
   }
   after[kHeaderSection] = header_;
   if (is_queue()) after[kHistorySection] = detached_;
+  if (EndsWithRenamed(before_)) after.push_back(before_.back());
   if (!is_written && after == before_) return Change::None();
+  if (EndsWithRenamed(before_) && !renamed_.has_value()) after.pop_back();
   MarkAsEdit();
   std::string head_bytes;
   ByteWriter out(&head_bytes);

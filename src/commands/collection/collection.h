@@ -3,6 +3,7 @@
 // trees in that value.
 //
 //   value := head history:bytes header:bytes (front:bytes body:bytes back:bytes)*     for each tree
+//            [renamed:bytes]                 if its pages have been handed over (value/pages.h)
 //
 // causal/collection_head.h has the head, collection/add_history.h the history of a hash or a set,
 // and tree/node.h the nodes. The first tree of a list or a stream is a queue. A collection whose
@@ -77,6 +78,9 @@ class Collection {
 
   // Becomes the same as `other`, with pages of its own. REQUIRES: it is new, and of that kind
   void CopyFrom(Collection& other);
+  // Its value for another key of the slot, which gets its pages. `pages` are those to be written
+  // with that value. REQUIRES: it has pages, and this command has not changed it
+  std::string HandOver(std::string_view key, PageChanges* pages) const;
 
   bool IsEmpty() { return kind_ != Kind::kStream && kind_ != Kind::kBloom && tree().empty(); }
   // What the command has made of it; then it is not used any more. None if that is what it was,
@@ -84,17 +88,19 @@ class Collection {
   Change Finish(uint64_t expires_ms, bool is_written, PageChanges* pages);
 
  private:
-  // The head, the history, the header, and three for each tree.
+  // The head, the history, the header, three for each tree, and maybe one that tells of renames.
   using Sections = absl::InlinedVector<std::string_view, 9>;
 
   static Sections Split(const ValueView* value);
   static CollectionHead HeadOf(const Sections& sections);
   size_t stored_trees() const;
+  std::optional<Renamed> StoredRenamed() const;
   bool is_queue() const { return kind_ == Kind::kList || kind_ == Kind::kStream; }
   void MarkAsEdit();
 
   const Kind kind_;
   const Sections before_;  // empty if it is new
+  const std::optional<Renamed> renamed_;
   PageSet pages_;
   const CollectionWrite write_;
   std::optional<AddHistory> history_;  // if it was asked for

@@ -78,6 +78,21 @@ void CommandKey::CopyFrom(CommandKey& source) {
   Replace(value.kind, value.expires_ms).CopyFrom(*source.Find(value.kind));
 }
 
+void CommandKey::MoveFrom(CommandKey& source) {
+  const ValueView& value = *source.value();
+  const bool hands_over = call_.hands_over_pages &&
+                          CollectionHead::Of(value.kind, value.payload).pages > 0 &&
+                          db() == source.db() && name().size() <= PageSet::kOwnerBytesMax &&
+                          call_.topology->SlotOf(name()) == call_.topology->SlotOf(source.name());
+  if (hands_over) {
+    Take(Change::Put(
+        {value.kind, value.expires_ms, source.Find(value.kind)->HandOver(name(), &pages_)}));
+  } else {
+    CopyFrom(source);
+  }
+  source.Delete();
+}
+
 void CommandKey::Notify(char letter, std::string_view event) {
   const bool is_first = !std::exchange(has_notified_, true);
   if (events_ == nullptr) return;

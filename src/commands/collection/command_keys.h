@@ -53,6 +53,8 @@ class CommandKey {
   void Delete() { Take(Change::Delete()); }
   // The key gets what `source` held, with its expiry.
   void CopyFrom(CommandKey& source);
+  // The same, and `source` is deleted. Within a slot and a database no page is copied.
+  void MoveFrom(CommandKey& source);
 
   // A keyspace event: Notify('h', "hset"). The key then counts as written, even if it stays as it
   // was. `new`, `expired`, `overwritten` and `type_changed` come by themselves with the first

@@ -48,6 +48,7 @@ struct Call {
                                     // REQUIRES: lookups, if it is there
   bool is_full = false;             // a script's commands with kFlagDenyOom are refused
   bool keys_tokens = false;         // context tokens are tied to their key (causal/token.h)
+  bool hands_over_pages = false;    // a RENAME within a slot does not copy them (value/pages.h)
   // Hears of the keys that a script uses, for LRU and LFU. May be null.
   const std::function<void(std::string_view key, uint8_t db)>* count_use = nullptr;
   // The flush watermark of a database, for WATCH. May be null.

@@ -9,8 +9,7 @@ namespace kindred {
 namespace {
 
 void MoveValue(CommandKey& from, CommandKey& to, const std::string& verb = "rename") {
-  to.CopyFrom(from);
-  from.Delete();
+  to.MoveFrom(from);
   from.tells_deletion = false;
   from.Notify('g', verb + "_from");
   to.Notify('g', verb + "_to");

@@ -38,21 +38,20 @@ void WriteDumpedGroup(const DumpedGroup& group, RdbType type, RdbWriter& out) {
   if (type == RdbType::kStream5) WriteReleasedIds(group.pending, out);
 }
 
-}  // namespace
-
-std::string ExpiringHashPayload(const std::vector<DumpedField>& fields) {
-  std::string object;
-  RdbWriter out(&object);
-  out.Type(RdbType::kHashWithExpiry);
-  out.Fixed64(1);  // With this as the first time, each expiry is a Unix time.
-  out.Length(fields.size());
-  for (const DumpedField& field : fields) {
-    out.Length(field.expires_ms);
+void WriteElementsOf(const RdbObject& part, bool has_expiry, RdbWriter& out) {
+  for (const std::string& element : part.elements) out.String(element);
+  for (const DumpedField& field : part.fields) {
+    if (has_expiry) out.Length(field.expires_ms);
     out.String(field.name);
     out.String(field.value);
   }
-  return WithPayloadFooter(std::move(object));
+  for (const auto& [member, score] : part.members) {
+    out.String(member);
+    out.Fixed64(std::bit_cast<uint64_t>(score));
+  }
 }
+
+}  // namespace
 
 std::string ValkeyHashPayload(const std::vector<DumpedField>& fields) {
   std::string object;
@@ -67,24 +66,25 @@ std::string ValkeyHashPayload(const std::vector<DumpedField>& fields) {
   return WithPayloadFooter(std::move(object), kRdbVersionOfValkey9);
 }
 
-std::string UnorderedPayload(const RdbObject& value) {
+std::string PayloadOfParts(std::span<const RdbObject> parts) {
   const auto expires = [](const DumpedField& field) { return field.expires_ms != kNever; };
-  if (std::ranges::any_of(value.fields, expires)) return ExpiringHashPayload(value.fields);
+  bool has_expiry = false;
+  size_t count = 0;
+  for (const RdbObject& part : parts) {
+    has_expiry = has_expiry || std::ranges::any_of(part.fields, expires);
+    count += part.ElementCount();
+  }
+  const Kind kind = parts.front().kind;
   std::string object;
   RdbWriter out(&object);
-  out.Type(value.kind == Kind::kSet    ? RdbType::kSet
-           : value.kind == Kind::kHash ? RdbType::kHash
-                                       : RdbType::kSortedSet);
-  out.Length(value.ElementCount());
-  for (const std::string& element : value.elements) out.String(element);
-  for (const DumpedField& field : value.fields) {
-    out.String(field.name);
-    out.String(field.value);
-  }
-  for (const ScoredMember& scored : value.members) {
-    out.String(scored.member);
-    out.Fixed64(std::bit_cast<uint64_t>(scored.score));
-  }
+  out.Type(has_expiry            ? RdbType::kHashWithExpiry
+           : kind == Kind::kHash ? RdbType::kHash
+           : kind == Kind::kList ? RdbType::kList
+           : kind == Kind::kSet  ? RdbType::kSet
+                                 : RdbType::kSortedSet);
+  if (has_expiry) out.Fixed64(1);  // With this as the first time, each expiry is a Unix time.
+  out.Length(count);
+  for (const RdbObject& part : parts) WriteElementsOf(part, has_expiry, out);
   return WithPayloadFooter(std::move(object));
 }
 

@@ -3,6 +3,7 @@
 #ifndef KINDRED_RDB_OBJECT_PAYLOADS_H_
 #define KINDRED_RDB_OBJECT_PAYLOADS_H_
 
+#include <span>
 #include <string>
 #include <vector>
 
@@ -11,11 +12,10 @@
 
 namespace kindred {
 
-std::string ExpiringHashPayload(const std::vector<DumpedField>& fields);
-// The same in the encoding of Valkey 9.
+// A hash whose fields expire, in the encoding of Valkey 9.
 std::string ValkeyHashPayload(const std::vector<DumpedField>& fields);
-// Of a set, hash or sorted set.
-std::string UnorderedPayload(const RdbObject& value);
+// Of a list, set, hash or sorted set. REQUIRES: it has a part
+std::string PayloadOfParts(std::span<const RdbObject> parts);
 // A stream with its groups, but without entries or a last id, so that any entry can be added.
 // REQUIRES: `type` is kStream5; or kStream2, and no pending entry is released
 std::string EmptyStreamPayload(const RdbObject& stream, RdbType type);

@@ -48,6 +48,7 @@ std::string BackLength(size_t size, bool has_leading_zero) {
 }
 
 void SkipBackLength(size_t size, ByteReader& in) {
+  if (size < 0x80) return ExpectWellFormed(in.U8() == size);
   const bool has_leading_zero = MayHaveLeadingZero(size) && ByteReader(in).U8() == 0;
   const std::string expected = BackLength(size, has_leading_zero);
   ExpectWellFormed(in.Raw(expected.size()) == expected);
@@ -87,6 +88,7 @@ std::vector<std::string> ReadListpack(RdbReader& in) {
   ExpectWellFormed(ReadLittleEndian(bytes, 4) == packed.size());
   const size_t count = ReadLittleEndian(bytes, 2);
   std::vector<std::string> elements;
+  elements.reserve(std::min(count, bytes.remaining() / 2));
   while (bytes.remaining() > 1) {
     const size_t before = bytes.remaining();
     in.CountElement(elements.emplace_back(ReadListpackElement(bytes)).size());

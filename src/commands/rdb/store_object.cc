@@ -65,9 +65,11 @@ void StoreProducers(const RdbObject& object, Producers producers) {
 
 void StoreStream(RdbObject object, Stream stream, const Call& call) {
   ExpectDistinct(object.groups, &DumpedGroup::name);
-  for (const DumpedEntry& entry : object.entries)
-    stream.Append(entry.id, std::vector<std::string_view>(entry.words.begin(), entry.words.end()));
-  stream.SetCounters(object.counters);
+  const auto entry_at = [&object](size_t i, std::vector<std::string_view>* words) {
+    words->assign(object.entries[i].words.begin(), object.entries[i].words.end());
+    return object.entries[i].id;
+  };
+  stream.Fill(object.entries.size(), entry_at, object.counters);
   for (DumpedGroup& group : object.groups) StoreGroup(std::move(group), stream);
   if (object.HasProducers()) StoreProducers(object, {stream, call.time_ms() - call.epoch_ms});
 }

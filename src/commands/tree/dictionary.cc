@@ -40,12 +40,12 @@ uint64_t HashOfKey(std::string_view key) {
   return hash;
 }
 
-std::string EncodeItem(std::string_view name, std::string_view value) {
-  std::string bytes;
-  ByteWriter out(&bytes);
-  out.Bytes(name);
-  out.Raw(value);
-  return bytes;
+std::string_view EncodeItem(const Dictionary::Item& item, std::string* bytes) {
+  bytes->clear();
+  ByteWriter out(bytes);
+  out.Bytes(item.name);
+  out.Raw(item.value);
+  return *bytes;
 }
 
 Dictionary::Item ItemOf(const Tree::Entry& entry) {
@@ -92,12 +92,13 @@ uint64_t Dictionary::Scan(uint64_t cursor, uint64_t count,
 }
 
 void Dictionary::Put(const Place& place, std::string_view name, std::string_view value) {
-  if (place.value.has_value()) return tree_.Replace(place.rank, EncodeItem(name, value));
-  tree_.Insert(place.rank, KeyOfHash(OrderOf(name)), EncodeItem(name, value));
+  const std::string_view item = EncodeItem({name, value}, &encoded_);
+  if (place.value.has_value()) return tree_.Replace(place.rank, item);
+  tree_.Insert(place.rank, KeyOfHash(OrderOf(name)), item);
 }
 
 void Dictionary::Append(const Item& item) {
-  tree_.Append(KeyOfHash(OrderOf(item.name)), EncodeItem(item.name, item.value));
+  tree_.Append(KeyOfHash(OrderOf(item.name)), EncodeItem(item, &encoded_));
 }
 
 void Dictionary::Fill(std::span<const Item> items) {
@@ -105,8 +106,15 @@ void Dictionary::Fill(std::span<const Item> items) {
   order.reserve(items.size());
   for (const Item& item : items) order.emplace_back(OrderOf(item.name), order.size());
   std::ranges::sort(order);
-  for (const auto& [hash, i] : order)
-    tree_.Append(KeyOfHash(hash), EncodeItem(items[i].name, items[i].value));
+  // In this order the items are scattered over memory.
+  constexpr size_t kAhead = 8;
+  const auto at = [&](size_t i) { return &items[order[std::min(i, order.size() - 1)].second]; };
+  for (size_t i = 0; i < order.size(); ++i) {
+    __builtin_prefetch(at(i + 2 * kAhead));
+    __builtin_prefetch(at(i + kAhead)->name.data());
+    __builtin_prefetch(at(i + kAhead)->value.data());
+    tree_.Append(KeyOfHash(order[i].first), EncodeItem(*at(i), &encoded_));
+  }
 }
 
 }  // namespace kindred

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -59,6 +60,7 @@ class Dictionary {
 
  private:
   Tree& tree_;
+  std::string encoded_;
 };
 
 }  // namespace kindred

@@ -15,6 +15,8 @@ namespace {
 constexpr size_t kSparseDivisor = 4;
 // Of a piece, so that every level has fewer entries than the one below, however long the keys.
 constexpr size_t kPieceEntriesMin = 2;
+// Pages that are written in bulk keep this fraction free, so that not each next change splits one.
+constexpr size_t kSlackDivisor = 16;
 
 using PageNumbers = absl::InlinedVector<uint64_t, 2>;
 
@@ -22,7 +24,9 @@ using PageNumbers = absl::InlinedVector<uint64_t, 2>;
 // links.
 void WritePieces(PageSet& pages, uint8_t level, std::string_view entries,
                  const PageNumbers& numbers, std::string* links) {
-  const size_t pieces = (entries.size() + pages.page_bytes() - 1) / pages.page_bytes();
+  const size_t page = pages.page_bytes();
+  const size_t room = entries.size() > 3 * page ? page - page / kSlackDivisor : page;
+  const size_t pieces = (entries.size() + room - 1) / room;
   for (size_t piece = 0; !entries.empty(); ++piece) {
     const size_t wanted_bytes = entries.size() / (piece < pieces ? pieces - piece : 1);
     EntryReader in(entries);

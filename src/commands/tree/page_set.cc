@@ -95,6 +95,7 @@ bool PageSet::LeaveCopyToSource(const PageSet& other, std::span<const std::strin
 
 PageChanges PageSet::TakeChanges() {
   changes_.tree = head_.tree;
+  if (!changes_.pages.empty()) changes_.owner = owner_;
   return std::exchange(changes_, {});
 }
 

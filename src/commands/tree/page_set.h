@@ -26,7 +26,7 @@ class PageSet {
   // Every page has the name in its own.
   static constexpr size_t kOwnerBytesMax = 16'384;
 
-  // `source`, `owner` and `earlier` outlive it.
+  // `owner` is the key in the pages' names. It outlives this, and so do `source` and `earlier`.
   PageSet(PageSource& source, std::string_view owner, uint8_t db, const CollectionHead& head,
           const PageChanges& earlier, size_t changed_max = kChangedPagesMax)
       : source_(source),
@@ -38,6 +38,8 @@ class PageSet {
 
   size_t page_bytes() const { return source_.page_bytes(); }
   Random& random() { return source_.random(); }
+  std::string_view owner() const { return owner_; }
+  const PageChanges& earlier() const { return earlier_; }
   bool has_missed() const { return has_missed_; }
   CollectionHead& head() { return head_; }
   const CollectionHead& head() const { return head_; }

@@ -12,6 +12,8 @@ namespace kindred {
 namespace {
 
 constexpr uint64_t kSingleInsertsMax = 16;
+// What is appended enters the body in so many pages at once, which are then nearly full.
+constexpr size_t kAppendedPagesMax = 64;
 
 // A longer value gets a page of its own.
 size_t InlineBytesMax(const PageSet& pages) { return pages.page_bytes() / 2; }
@@ -125,36 +127,39 @@ void Tree::ScanWhile(uint64_t from, uint64_t to, Order order,
   }
 }
 
-std::string Tree::Encoded(std::string_view key, std::string_view value) {
+std::string_view Tree::Encoded(std::string_view key, std::string_view value) {
   CHECK(key.size() <= kKeyBytesMax);
-  std::string entry;
+  encoded_.clear();
   if (value.size() <= InlineBytesMax(pages_)) {
-    AppendEntry(key, value, &entry);
-    return entry;
+    AppendEntry(key, value, &encoded_);
+    return encoded_;
   }
   PageLink link = pages_.Write(0, std::string(value));
   link.size = value.size();
-  AppendLink(key, link, &entry);
-  return entry;
+  AppendLink(key, link, &encoded_);
+  return encoded_;
 }
 
 // Entries that come in order, as in an import, are gathered at their end of the tree. So each page
 // is written once, and not once for every entry.
 void Tree::Insert(uint64_t rank, std::string_view key, std::string_view value) {
   const bool is_at_end = !is_queue_ && (rank == 0 || rank == size());
-  if (is_at_end && ++inserts_at_ends_ > kSingleInsertsMax) return Gather(rank == 0, key, value);
+  if (is_at_end && ++inserts_at_ends_ > kSingleInsertsMax) return Gather(rank == 0, key, value, 1);
   Splice(rank, rank, Encoded(key, value), 1);
 }
 
-void Tree::Append(std::string_view key, std::string_view value) { Gather(false, key, value); }
+void Tree::Append(std::string_view key, std::string_view value) {
+  has_appended_ = true;
+  Gather(false, key, value, kAppendedPagesMax);
+}
 
-void Tree::Gather(bool is_front, std::string_view key, std::string_view value) {
-  const std::string entry = Encoded(key, value);
+void Tree::Gather(bool is_front, std::string_view key, std::string_view value, size_t pages_max) {
+  const std::string_view entry = Encoded(key, value);
   std::string& end = is_front ? root_.front : root_.back;
   if (end.empty()) end.push_back(0);
-  end.insert(is_front ? 1 : end.size(), entry);
+  is_front ? end.insert(1, entry) : end.append(entry);
   ++(is_front ? front_size_ : back_size_);
-  if (end.size() > pages_.page_bytes()) SpillEnd(is_front, pages_.page_bytes() / 4);
+  if (end.size() > pages_max * pages_.page_bytes()) SpillEnd(is_front, pages_.page_bytes() / 4);
 }
 
 void Tree::Replace(uint64_t rank, std::string_view value) {
@@ -252,14 +257,14 @@ void Tree::SpillEnd(bool is_front, size_t kept_bytes_max) {
   std::string& end = is_front ? root_.front : root_.back;
   uint64_t& end_size = is_front ? front_size_ : back_size_;
   const std::string_view all = EntriesOf(end);
-  const NodeEntries entries = ParseEntries(all);
-  size_t kept = 0, kept_bytes = 0;
-  for (; kept < entries.size(); ++kept) {
-    const size_t bytes = entries[is_front ? kept : entries.size() - 1 - kept].bytes.size();
-    if (kept_bytes + bytes > kept_bytes_max) break;
-    kept_bytes += bytes;
-  }
-  const size_t cut = is_front ? kept_bytes : all.size() - kept_bytes;
+  const auto is_before_cut = [&](const NodeEntry& entry) {
+    return is_front ? static_cast<size_t>(entry.bytes.end() - all.begin()) <= kept_bytes_max
+                    : static_cast<size_t>(all.end() - entry.bytes.begin()) > kept_bytes_max;
+  };
+  size_t cut = 0, before_cut = 0;
+  for (EntryReader in(all); !in.AtEnd() && is_before_cut(in.Next()); ++before_cut)
+    cut = all.size() - in.rest().size();
+  const uint64_t kept = is_front ? before_cut : end_size - before_cut;
   const uint64_t at = is_front ? 0 : body_size_;
   body_cursor_.Reset();
   root_.body =
@@ -272,6 +277,8 @@ void Tree::SpillEnd(bool is_front, size_t kept_bytes_max) {
 const Tree::Root& Tree::Finish() {
   if (!is_queue_ && front_size_ > 0) SpillEnd(true, 0);
   if (!is_queue_ && back_size_ > 0) SpillEnd(false, 0);
+  if (has_appended_ && root_.back.size() > pages_.page_bytes())
+    SpillEnd(false, pages_.page_bytes() / 4);
   return root_;
 }
 

@@ -72,7 +72,7 @@ class Tree {
 
   // The new entry gets this rank. REQUIRES: key.size() <= kKeyBytesMax
   void Insert(uint64_t rank, std::string_view key, std::string_view value);
-  // Insert at size(), but quicker for many.
+  // Insert at size(), but quicker for many. Look-ups between them are slow.
   void Append(std::string_view key, std::string_view value);
   // Its key stays.
   void Replace(uint64_t rank, std::string_view value);
@@ -100,11 +100,12 @@ class Tree {
   bool Visit(uint64_t from, uint64_t to, Order order, NodeVisit visit);
   void LoadAhead(uint64_t from, uint64_t to);
 
-  std::string Encoded(std::string_view key, std::string_view value);
+  // Good until the next call.
+  std::string_view Encoded(std::string_view key, std::string_view value);
   // Puts `count` encoded entries in the place of those in the range.
   void Splice(uint64_t from, uint64_t to, std::string_view entries, uint64_t count,
               std::string* detached = nullptr);
-  void Gather(bool is_front, std::string_view key, std::string_view value);
+  void Gather(bool is_front, std::string_view key, std::string_view value, size_t pages_max);
   void RefillEnd(bool is_front);
   void SpillEnd(bool is_front, size_t kept_bytes_max);
 
@@ -114,6 +115,8 @@ class Tree {
   const bool is_queue_;
   uint64_t front_size_, body_size_, back_size_;
   uint64_t inserts_at_ends_ = 0;
+  bool has_appended_ = false;  // so its back may be many pages long
+  std::string encoded_;
 };
 
 }  // namespace kindred

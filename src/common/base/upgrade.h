@@ -18,6 +18,7 @@ inline constexpr uint8_t kFormatOfKeyedTokens = 7;
 inline constexpr uint8_t kFormatOfTlsOnlyLinks = 7;
 inline constexpr uint8_t kFormatOfSuspendedExpiry = 7;
 inline constexpr uint8_t kFormatOfDatabaseRules = 7;
+inline constexpr uint8_t kFormatOfOwnerPages = 7;
 
 // What a cluster of this format gains by being finalized. Empty: it is finalized.
 inline std::string FinalizeEnables(uint8_t format) {
@@ -25,7 +26,8 @@ inline std::string FinalizeEnables(uint8_t format) {
   std::string text = "data format 7 (";
   if (format < kFormatOfPreviousRelease) text += "headers beside large records, ";
   return text +
-         "the value log, imports that suspend expiry, ACL rules by database, context tokens that "
+         "the value log, RENAME within a slot without a copy, imports that suspend expiry, ACL "
+         "rules by database, context tokens that "
          "are tied to their key, and the refusal of plain links between nodes that have TLS)";
 }
 

@@ -57,26 +57,7 @@ Computation::Computation(const Deps& deps, std::span<const Job> jobs, const Grou
   }
 }
 
-void Computation::Run(const CachedRecords& entries, const Discoverer& discoverer) {
-  SharedDrafts drafts(deps_.settings.rules, runs_.front()->call.now_ms);
-  for (size_t i = 0; i < entries.size(); ++i) drafts.Add(keys_->keys[i], entries[i]->record);
-  DiscoverBy(discoverer, drafts);
-  RunOn(drafts, true);
-}
-
-void Computation::Run(const std::vector<Record>& records, const Discoverer& discoverer) {
-  SharedDrafts drafts(deps_.settings.rules, runs_.front()->call.now_ms);
-  for (size_t i = 0; i < records.size(); ++i) drafts.Add(keys_->keys[i], records[i]);
-  DiscoverBy(discoverer, drafts);
-  absl::flat_hash_set<const Record*> outlines;
-  for (const size_t key : outlines_) outlines.insert(&records[key]);
-  for (const auto& run : runs_)
-    run->script.is_outline = [&outlines](const Record& each) { return outlines.contains(&each); };
-  RunOn(drafts, false);
-  for (const auto& run : runs_) run->script.is_outline = nullptr;
-}
-
-void Computation::DiscoverBy(const Discoverer& discoverer, SharedDrafts& drafts) {
+void Computation::DiscoverWith(const Discoverer& discoverer, SharedDrafts& drafts) {
   if (discoverer == nullptr) return;
   drafts.discover = [this, &discoverer, &drafts](std::string_view name, uint8_t db) {
     Discovered next{{std::string(name), db}, {}, {}};
@@ -89,15 +70,37 @@ void Computation::DiscoverBy(const Discoverer& discoverer, SharedDrafts& drafts)
   };
 }
 
+void Computation::Run(const CachedRecords& entries, const Discoverer& discoverer) {
+  SharedDrafts drafts(deps_.settings.rules, runs_.front()->call.now_ms);
+  drafts.Reserve(entries.size());
+  for (size_t i = 0; i < entries.size(); ++i) drafts.Add(keys_->keys[i], entries[i]->record);
+  DiscoverWith(discoverer, drafts);
+  RunOn(drafts, true);
+}
+
+void Computation::Run(const std::vector<Record>& records, const Discoverer& discoverer) {
+  SharedDrafts drafts(deps_.settings.rules, runs_.front()->call.now_ms);
+  drafts.Reserve(records.size());
+  for (size_t i = 0; i < records.size(); ++i) drafts.Add(keys_->keys[i], records[i]);
+  DiscoverWith(discoverer, drafts);
+  absl::flat_hash_set<const Record*> outlines;
+  for (const size_t key : outlines_) outlines.insert(&records[key]);
+  for (const auto& run : runs_)
+    run->script.is_outline = [&outlines](const Record& each) { return outlines.contains(&each); };
+  RunOn(drafts, false);
+  for (const auto& run : runs_) run->script.is_outline = nullptr;
+}
+
 void Computation::RunOnWorker(std::vector<Record> records, Waits& waits, Waits::Then then,
-                              const Turn& turn) {
+                              const Turn& turn, Discoverer discoverer) {
   is_on_worker_ = true;
   if (JobRun& only = *runs_.front(); only.needs->is_slow) {
     CHECK(runs_.size() == 1);
     running_ = deps_.slow_scripts.Begin(turn.now_ms, !keys_->keys.empty(), FcallOf(*only.commands));
     only.script.stop = &running_->stop;
   }
-  auto run = [self = shared_from_this(), records = std::move(records)] { self->Run(records); };
+  auto run = [self = shared_from_this(), records = std::move(records),
+              discoverer = std::move(discoverer)] { self->Run(records, discoverer); };
   auto end = [self = shared_from_this(), then = std::move(then)](const Turn& later) {
     self->runs_.front()->script.stop = nullptr;
     self->running_.reset();

@@ -77,7 +77,8 @@ class Computation : public std::enable_shared_from_this<Computation> {
   void Run(const std::vector<Record>& records, const Discoverer& discoverer = {});
   // The same, for jobs that would block the loop for too long.
   // REQUIRES: a slow script is the only job.
-  void RunOnWorker(std::vector<Record> records, Waits& waits, Waits::Then then, const Turn& turn);
+  void RunOnWorker(std::vector<Record> records, Waits& waits, Waits::Then then, const Turn& turn,
+                   Discoverer discoverer = {});
 
   // A job is known to be slow or long.
   bool needs_worker() const;
@@ -118,9 +119,9 @@ class Computation : public std::enable_shared_from_this<Computation> {
     std::string reply;
   };
 
-  void DiscoverBy(const Discoverer& discoverer, SharedDrafts& drafts);
   // `is_locked`: the caller holds the locks of the keys' stripes.
   void RunOn(SharedDrafts& drafts, bool is_locked);
+  void DiscoverWith(const Discoverer& discoverer, SharedDrafts& drafts);
   NodePages::Lookup FindPage(SharedDrafts& drafts, const std::string& record_key, uint32_t vnode,
                              bool is_locked);
   void TakePages(SharedDrafts& drafts);

@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "base/check.h"
+#include "causal/collection_head.h"
 #include "loop/waits.h"
-#include "replica/stored_entries.h"
 #include "request/locate.h"
 #include "state/event_feed.h"
-#include "store/keys.h"
+#include "value/pages.h"
 
 namespace kindred {
 namespace {
@@ -94,14 +94,17 @@ void LocalReadRun::OnComputed(Computation& computation, const Turn& turn) {
 void LocalReadRun::ReadOwnersAgain(const std::vector<MissingInputs::Key>& pages, const Turn& turn) {
   if (++tries_ == kLocalTriesMax)
     return std::make_shared<CompoundExecutor>(deps_.compound_executor, std::move(job_))->Run(turn);
-  std::set<std::string> owners;
-  for (const MissingInputs::Key& page : pages) {
-    std::string key;
-    LocateKey(turn.topology(), OwnerOf(page.name, page.db), WithoutPageFlag(page.db), &key);
-    owners.insert(std::move(key));
+  std::set<Dot> trees;
+  for (const MissingInputs::Key& page : pages) trees.insert(PageName::Decode(page.name)->tree);
+  const auto names_one = [&](const Version& each) {
+    return trees.contains(CollectionHead::Of(each).tree);
+  };
+  std::vector<std::string> owners;
+  for (const std::string& key : keys_.record_keys()) {
+    if (std::ranges::any_of(records_.at(key).versions, names_one)) owners.push_back(key);
   }
   fresh_pages_.clear();
-  Read({owners.begin(), owners.end()}, turn);
+  Read(std::move(owners), turn);
 }
 
 }  // namespace kindred

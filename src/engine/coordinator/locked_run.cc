@@ -7,6 +7,7 @@
 #include "loop/record_loader.h"
 #include "loop/waits.h"
 #include "primary/replier.h"
+#include "primary/worker_run.h"
 #include "resp/errors.h"
 #include "routing/router.h"
 #include "state/cluster_state.h"
@@ -55,7 +56,6 @@ std::optional<JobResult> LockedRun::RunLocked(const Turn& turn) {
     stripes.push_back(deps_.stripes.IndexOf(turn.view->VnodeOfRecordKey(key)));
   }
   StripeLocks locks(deps_.stripes, stripes);
-  if (job_.needs->stays_locked && !AddChangedPages(&stripes, turn)) return {};
   std::optional<HeldRecords> held = TakeAll(stripes);
   if (!held.has_value()) return {};
   const CachedRecords& entries = held->entries();
@@ -76,23 +76,6 @@ std::optional<JobResult> LockedRun::RunLocked(const Turn& turn) {
   }
   ComputeOnWorker(entries, turn);
   return {};
-}
-
-// A busy key would have other pages by the next run, so they are found under the same locks. Pages
-// are in the slot of their key, whose stripe is locked.
-bool LockedRun::AddChangedPages(StripeLocks::Indexes* stripes, const Turn& turn) {
-  const std::optional<HeldRecords> held = TakeAll(*stripes);
-  if (!held.has_value()) return false;
-  Computation trial(deps_.computation, std::span(&job_, 1), keys_, turn);
-  trial.Run(held->entries());
-  const MissingInputs& missing_inputs = trial.missing_inputs(0);
-  const auto is_page = [](const MissingInputs::Key& key) { return IsPageDb(key.db); };
-  if (!std::ranges::all_of(missing_inputs.keys, is_page)) return true;
-  job_.needs->AddKeys(missing_inputs.keys);
-  for (const MissingInputs::Key& key : missing_inputs.keys) keys_.Add(key, turn.topology());
-  for (size_t i = stripes->size(); i < keys_.size(); ++i)
-    stripes->push_back(deps_.stripes.IndexOf(turn.view->VnodeOfRecordKey(keys_[i])));
-  return true;
 }
 
 std::optional<HeldRecords> LockedRun::TakeAll(const StripeLocks::Indexes& stripes) {
@@ -140,8 +123,10 @@ bool LockedRun::Compute(HeldRecords& held, StripeLocks::Indexes& stripes, Stripe
     job_.needs->stays_locked = true;
   }
   computation_ = std::make_shared<Computation>(deps_.computation, std::span(&job_, 1), keys_, turn);
-  const auto discover = [&](size_t, const MissingInputs::Key&,
+  // Changed pages and a script's undeclared keys join the run, so that it is the only one.
+  const auto discover = [&](size_t, const MissingInputs::Key& key,
                             const std::string& record_key) -> std::optional<Record> {
+    if (!IsPageDb(key.db) && !job_.commands->HasScripts()) return {};
     const uint32_t index = deps_.stripes.IndexOf(turn.view->VnodeOfRecordKey(record_key));
     Stripe& stripe = deps_.stripes[index];
     if (!locks.TryAdd(stripe) || deps_.loader.IsLoading(record_key)) return {};
@@ -151,8 +136,7 @@ bool LockedRun::Compute(HeldRecords& held, StripeLocks::Indexes& stripes, Stripe
     stripes.push_back(index);
     return entry->record;
   };
-  computation_->Run(entries,
-                    job_.commands->HasScripts() ? Computation::Discoverer(discover) : nullptr);
+  computation_->Run(entries, discover);
   for (Computation::Discovered& each : computation_->discovered()) {
     keys_.AddNew(std::move(each.record_key));
     if (computation_->is_void()) job_.needs->AddKeys({&each.key, 1});
@@ -165,10 +149,25 @@ void LockedRun::ComputeOnWorker(const CachedRecords& entries, const Turn& turn) 
   for (const CachedRecord* entry : entries) seen_.push_back(entry->record);
   const auto go_on = [self = shared_from_this()](const Turn& then) {
     ExtendDeadline(&self->job_.deadline_ms, then);
+    self->AddChangedPages(then);
     self->Run(then);
   };
+  const auto load_page = [&stripes = deps_.stripes, view = deps_.cluster.view()](
+                             size_t, const MissingInputs::Key& key,
+                             const std::string& record_key) -> std::optional<Record> {
+    if (!IsPageDb(key.db)) return {};
+    return LoadPage(stripes.OfVnode(view->VnodeOfRecordKey(record_key)), record_key);
+  };
   computation_ = std::make_shared<Computation>(deps_.computation, std::span(&job_, 1), keys_, turn);
-  computation_->RunOnWorker(seen_, deps_.waits, go_on, turn);
+  computation_->RunOnWorker(seen_, deps_.waits, go_on, turn, load_page);
+}
+
+void LockedRun::AddChangedPages(const Turn& turn) {
+  if (computation_->is_void()) return;
+  for (Computation::Discovered& page : computation_->discovered()) {
+    keys_.Add(page.key, turn.topology());
+    seen_.push_back(std::move(page.record));
+  }
 }
 
 JobResult LockedRun::Write(const StripeLocks::Indexes& stripes, const CachedRecords& entries,

@@ -57,12 +57,12 @@ class LockedRun : public std::enable_shared_from_this<LockedRun> {
 
   // Returns nothing if it has to wait.
   std::optional<JobResult> RunLocked(const Turn& turn);
-  bool AddChangedPages(StripeLocks::Indexes* stripes, const Turn& turn);  // false: it waits
   std::optional<HeldRecords> TakeAll(const StripeLocks::Indexes& stripes);
-  // False: it needs a worker. The keys that a script finds are added to all three.
+  // False: it needs a worker. The keys that it discovers are added to all three.
   bool Compute(HeldRecords& held, StripeLocks::Indexes& stripes, StripeLocks& locks,
                const Turn& turn);
   void ComputeOnWorker(const CachedRecords& entries, const Turn& turn);
+  void AddChangedPages(const Turn& turn);  // those that the worker has discovered
   JobResult Write(const StripeLocks::Indexes& stripes, const CachedRecords& entries,
                   const Turn& turn);
   void Await(Awaits what);

@@ -18,7 +18,10 @@ constexpr size_t kStagedBatchBytes = size_t{1} << 20;
 PageSource::Found StagedPages::Read(const PageName& name, uint8_t db, uint64_t hash,
                                     SharedBytes* bytes) {
   const auto [page, is_new] = read_.try_emplace(name.Encode());
-  if (is_new) wanted_.push_back({page->first, db, hash, page_bytes_});
+  if (is_new) {
+    Wanted wanted{page->first, db, hash, page_bytes_};
+    if (!OnFetched(wanted, own_page_(wanted.name, db))) wanted_.push_back(std::move(wanted));
+  }
   *bytes = page->second;
   if (!bytes->empty()) return Found::kYes;
   ++missed_;

@@ -1,9 +1,10 @@
 // The pages of a staged tree (coordinator/staged_run.h), and where they come from. It is the page
 // source of the one command that makes the tree.
 //
-// A command that computes its result reads pages that have been fetched into memory, and its result
-// is in memory, too. One that copies a collection reads none: its tree is walked afterwards, so
-// that only a batch of pages and the links to their neighbours are in memory at a time.
+// A command that computes its result reads this node's pages, or those that have been fetched. They
+// and its result stay in memory. One that copies a collection reads none: its tree is walked
+// afterwards, so that only a batch of pages and the links to their neighbours are in memory at a
+// time.
 //
 // Of one thread at a time.
 #ifndef KINDRED_COORDINATOR_STAGED_PAGES_H_
@@ -11,6 +12,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -36,7 +38,11 @@ class StagedPages final : public PageSource {
   // Page numbers with their contents.
   using Batch = std::vector<std::pair<uint64_t, SharedBytes>>;
 
-  StagedPages(const Dot& tree, size_t page_bytes) : tree_(tree), page_bytes_(page_bytes) {}
+  // This node's copy of a page, if it has one. `db` is the owner's.
+  using OwnPage = std::function<Record(std::string_view name, uint8_t db)>;
+
+  StagedPages(const Dot& tree, size_t page_bytes, OwnPage own_page)
+      : tree_(tree), page_bytes_(page_bytes), own_page_(std::move(own_page)) {}
 
   Found Read(const PageName& name, uint8_t db, uint64_t hash, SharedBytes* bytes) override;
   size_t missed() const override { return missed_; }
@@ -62,6 +68,7 @@ class StagedPages final : public PageSource {
 
   const Dot tree_;
   const size_t page_bytes_;
+  const OwnPage own_page_;
   Random random_{0};
   size_t missed_ = 0;
   absl::flat_hash_map<std::string, SharedBytes> read_;  // by name; empty: it is wanted

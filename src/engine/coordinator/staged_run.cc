@@ -7,6 +7,7 @@
 
 #include "causal/collection_head.h"
 #include "loop/waits.h"
+#include "primary/worker_run.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
 #include "request/settings.h"
@@ -20,6 +21,7 @@
 #include "state/event_feed.h"
 #include "state/flush_watermarks.h"
 #include "state/info_counters.h"
+#include "state/stripes.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -65,7 +67,13 @@ StagedRun::StagedRun(const Deps& deps, std::shared_ptr<const Commands> command, 
 void StagedRun::Begin(const Turn& turn) {
   seen_.clear();
   tree_ = {deps_.clock.actor(), deps_.clock.Name(turn.now_ms)};
-  pages_.emplace(tree_, deps_.settings.page_bytes);
+  const auto own_page = [&stripes = deps_.stripes, view = deps_.cluster.view()](
+                            std::string_view name, uint8_t db) {
+    std::string record_key;
+    const uint32_t vnode = LocateKey(view->topology(), name, db | kPageFlag, &record_key);
+    return view->IsReplica(vnode) ? LoadPage(stripes.OfVnode(vnode), record_key) : Record();
+  };
+  pages_.emplace(tree_, deps_.settings.page_bytes, own_page);
   ReadNextKey(turn);
 }
 

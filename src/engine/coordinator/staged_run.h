@@ -39,6 +39,7 @@ class EventFeed;
 class FlushWatermarks;
 class InfoCounters;
 class Router;
+class Stripes;
 class Waits;
 struct Settings;
 
@@ -55,6 +56,7 @@ class StagedRun : public std::enable_shared_from_this<StagedRun> {
     Waits& waits;
     Router& router;
     InfoCounters& counters;
+    Stripes& stripes;
     const RecordFetch::Deps& record_fetch;
     const CompoundExecutor::Deps& compound_executor;
   };

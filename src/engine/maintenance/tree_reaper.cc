@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <deque>
+#include <functional>
 #include <mutex>
 #include <utility>
 
@@ -64,21 +65,49 @@ void TreeReaper::OnPage(Page&& entries, const Turn& turn) {
 }
 
 void TreeReaper::AskAnchor(const Turn& turn) {
-  if (Sabotaged(deps_.settings.rules.heed_anchors)) return AskOwner(turn);
+  if (Sabotaged(deps_.settings.rules.heed_anchors)) return FindOwner(turn);
   const RecordKeyFields page = *SplitRecordKey(pages_.front());
   const PageName name = *PageName::Decode(page.key);
   const std::string anchor = AnchorOf(name.tree, name.owner);
   const std::string_view args[] = {UnstageRow().name, anchor};
   const auto hear = [this](JobResult&& result, const Turn& then) {
-    result.reply == ":1\r\n" ? AskOwner(then) : End(Report::kUndecided, then);
+    result.reply == ":1\r\n" ? FindOwner(then) : End(Report::kUndecided, then);
   };
   deps_.router.SendOwn(LocateCommand(turn.topology(), {&UnstageRow(), args, page.db}),
                        {.when_durable = true}, hear, turn);
 }
 
+// Most trees are small, and were never renamed. If that guess is wrong, the second read tells.
+void TreeReaper::FindOwner(const Turn& turn) {
+  if (next_.empty() && !IsOwnerPage(SplitRecordKey(pages_.back())->key)) return AskOwner(turn);
+  const auto go_on = [this](std::string_view bytes, const Turn& then) {
+    owner_page_ = bytes;
+    AskOwner(then);
+  };
+  ReadOwnerPage(go_on, turn);
+}
+
+void TreeReaper::ReadOwnerPage(OnOwnerPage then, const Turn& turn) {
+  if (Sabotaged(deps_.settings.rules.follow_renames)) return then({}, turn);
+  const RecordKeyFields page = *SplitRecordKey(pages_.front());
+  const PageName any = *PageName::Decode(page.key);
+  const std::string name = PageName{any.tree, kOwnerPage, any.owner}.Encode();
+  const std::string_view args[] = {RecordRow().name, name};
+  const auto hear = [this, then = std::move(then)](JobResult&& result, const Turn& later) {
+    Record record;
+    if (!RecordOfReply(result.reply, &record)) return End(Report::kUndecided, later);
+    const Version* const newest = Newest(record);
+    then(newest != nullptr ? std::string_view(newest->payload) : std::string_view(), later);
+  };
+  deps_.router.SendOwn(LocateCommand(turn.topology(), {&RecordRow(), args, page.db}),
+                       {.writes = false, .confirm = true, .when_durable = true}, hear, turn);
+}
+
 void TreeReaper::AskOwner(const Turn& turn) {
   const RecordKeyFields page = *SplitRecordKey(pages_.front());
-  const std::string_view args[] = {ReapRow().name, OwnerOf(page.key, page.db), page.key};
+  const Renamed owner =
+      Renamed::Decode(owner_page_).value_or(Renamed{0, OwnerOf(page.key, page.db)});
+  const std::string_view args[] = {ReapRow().name, owner.key, page.key};
   const auto reap = LocateCommand(turn.topology(), {&ReapRow(), args, WithoutPageFlag(page.db)});
   if (Sabotaged(deps_.settings.rules.confirm_owners))
     return OnToldOfTree(OwnWordOnTree(*reap), turn);
@@ -109,7 +138,13 @@ void TreeReaper::OnToldOfTree(std::string_view reply, const Turn& turn) {
   // To ask again would not mend a damaged tree.
   if (reply == ":0\r\n" || IsErrorReply(reply, kCollectionDamaged))
     return End(Report::kLives, turn);
-  is_dead_ = reply == ":1\r\n";
+  if (reply != ":1\r\n") return End(Report::kUndecided, turn);
+  if (Sabotaged(deps_.settings.rules.reread_owners)) return OnOwnerPageAgain(owner_page_, turn);
+  ReadOwnerPage(std::bind_front(&TreeReaper::OnOwnerPageAgain, this), turn);
+}
+
+void TreeReaper::OnOwnerPageAgain(std::string_view bytes, const Turn& turn) {
+  is_dead_ = bytes == owner_page_;
   is_dead_ ? DeletePages(turn) : End(Report::kUndecided, turn);
 }
 

@@ -2,6 +2,9 @@
 // (`_reap`). If no version refers to the tree, its pages are deleted by ordinary writes, one step
 // after the other. A staged tree is left alone (request/staged_trees.h).
 //
+// A RENAME may hand the tree over at any time (value/pages.h). So the owner's answer counts only if
+// the owner page is afterwards still as it was before, or is still absent.
+//
 // If the tree lives and has detached pages (tree/detached.h), each `_reap` deletes some of them.
 //
 // Owned by the Reaper.
@@ -56,12 +59,18 @@ class TreeReaper {
   uint64_t PruningMs(uint64_t now_ms) const { return now_ms - pruning_since_ms_.value_or(now_ms); }
 
  private:
+  // No bytes: the tree has none.
+  using OnOwnerPage = std::function<void(std::string_view bytes, const Turn& turn)>;
+
   bool IsLivePage(const Entry& entry) const;
   void OnPage(Page&& entries, const Turn& turn);
   void AskAnchor(const Turn& turn);
+  void FindOwner(const Turn& turn);
+  void ReadOwnerPage(OnOwnerPage then, const Turn& turn);
   void AskOwner(const Turn& turn);
   std::string OwnWordOnTree(const Commands& reap) const;
   void OnToldOfTree(std::string_view reply, const Turn& turn);
+  void OnOwnerPageAgain(std::string_view bytes, const Turn& turn);
   void DeletePages(const Turn& turn);
   void GoOn(const Turn& turn);
   void End(Report report, const Turn& turn);
@@ -72,6 +81,7 @@ class TreeReaper {
   OnReport on_report_;
   std::string next_;                // where the next step begins; empty: this is the last
   std::vector<std::string> pages_;  // record keys of this step
+  std::string owner_page_;          // its bytes before the owner was asked
   bool is_dead_ = false;
   std::optional<uint64_t> pruning_since_ms_;
 };

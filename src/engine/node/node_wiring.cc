@@ -54,9 +54,9 @@ struct Node::RunDeps {
                           node.holder_,          locked_run,     query_run,
                           key_discovery},
         local_read_run{shared.events(), node.waits_, record_fetch, computation, compound_executor},
-        staged_run{shared.settings(), shared.clock(),  shared.cluster(), shared.flushes(),
-                   shared.calls(),    shared.events(), node.waits_,      node.router_,
-                   shared.counters(), record_fetch,    compound_executor} {}
+        staged_run{shared.settings(), shared.clock(),   shared.cluster(), shared.flushes(),
+                   shared.calls(),    shared.events(),  node.waits_,      node.router_,
+                   shared.counters(), shared.stripes(), record_fetch,     compound_executor} {}
   RunDeps(const RunDeps&) = delete;
 
   const RecordFetch::Deps record_fetch;

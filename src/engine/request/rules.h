@@ -86,6 +86,8 @@ struct Rules {
   Rule void_missed_pages = true;  // a run that has missed a page is repeated with it
   Rule flush_trees = true;        // a tree that was born before a flush is absent
   Rule confirm_owners = true;     // a tree is reaped only if a majority's owner does not name it
+  Rule follow_renames = true;     // that owner is the key that the tree's owner page names
+  Rule reread_owners = true;      // both before and after it is asked
   Rule merge_edits = true;        // siblings of a hash or a set are merged by element
   Rule stand_in_actors = true;    // a fallback's edit does not cover those that it has forgotten
   Rule heed_anchors = true;       // a staged tree is reaped only when its anchor is gone

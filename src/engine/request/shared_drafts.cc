@@ -196,8 +196,9 @@ void SharedDrafts::ForChangedPages(
   for (size_t place = 0, owners = size(); place < owners; ++place) {
     const KeyDraft owner = KeyDraftAt(place);
     const PageChanges& changes = owner.draft->pages();
+    const uint8_t db = owner.db | kPageFlag;
     for (const auto& [number, bytes] : changes.pages)
-      visit(PageName{changes.tree, number, owner.name}.Encode(), owner.db | kPageFlag, bytes.get());
+      visit(PageName{changes.tree, number, changes.owner}.Encode(), db, bytes.get());
   }
 }
 

@@ -47,6 +47,7 @@ class SharedDrafts {
 
   // Keys are numbered in this order. REQUIRES: it is not here yet.
   void Add(std::string_view record_key, const Record& record);
+  void Reserve(size_t keys) { given_.reserve(keys); }
   size_t size() const { return given_.size() + discovered_.size(); }
   Draft& operator[](size_t place) { return At(place).draft; }
   std::string_view KeyAt(size_t place) { return At(place).record_key; }

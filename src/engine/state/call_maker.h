@@ -40,6 +40,7 @@ class CallMaker {
     call.topology = &turn.topology();
     call.lookups = lookups;
     call.keys_tokens = turn.view->data_format() >= kFormatOfKeyedTokens;
+    call.hands_over_pages = turn.view->data_format() >= kFormatOfOwnerPages;
     call.count_use = &count_use_;
     call.flushed = &flushed_;
     call.epoch_ms = time_.set_back_ms();

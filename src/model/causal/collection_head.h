@@ -21,8 +21,8 @@
 namespace kindred {
 
 struct CollectionHead {
-  // Names its pages. It is named when the first one is made, stays as long as the collection, and
-  // is never used again. Time 0: it has never had a page.
+  // Names its pages. It is named when the first one is made, stays until the collection is gone or
+  // has been an edit, and is never used again. Time 0: it has not had a page.
   Dot tree;
   uint64_t next_page = 1;
   uint64_t pages = 0;        // with those that are detached

@@ -143,6 +143,7 @@ void Draft::TakePages(PageChanges next) {
   if (next.pages.empty()) return;
   CHECK(pages_.pages.empty() || pages_.tree == next.tree);
   pages_.tree = next.tree;
+  pages_.owner = std::move(next.owner);
   for (auto& [number, bytes] : next.pages) {
     std::shared_ptr<const std::string>& page = pages_.pages[number];
     page_bytes_ -= page == nullptr ? 0 : page->size();

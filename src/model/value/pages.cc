@@ -25,4 +25,22 @@ std::optional<PageName> PageName::Decode(std::string_view name) {
   return in.ok() ? std::optional(page) : std::nullopt;
 }
 
+bool IsOwnerPage(std::string_view name) {
+  return PageName::Decode(name).value_or(PageName()).number == kOwnerPage;
+}
+
+std::string Renamed::Encode() const {
+  std::string bytes;
+  ByteWriter out(&bytes);
+  out.Varint(renames);
+  out.Raw(key);
+  return bytes;
+}
+
+std::optional<Renamed> Renamed::Decode(std::string_view bytes) {
+  ByteReader in(bytes);
+  const Renamed renamed = {in.Varint(), in.Raw(in.remaining())};
+  return in.ok() ? std::optional(renamed) : std::nullopt;
+}
+
 }  // namespace kindred

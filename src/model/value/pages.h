@@ -4,6 +4,12 @@
 // page changes the owner's value too, and both are written as one group.
 //
 //   name := tree_actor:u64 tree_time:u64 number:u64 owner        in the owner's database, flagged
+//
+// A RENAME within a slot *hands the pages over*: they keep the name of their first owner. The
+// collection's value then has that name, and the tree's *owner page* has the present one, so that
+// the reaper finds the root (maintenance/tree_reaper.h). That needs data format 7.
+//
+//   renamed := renames:varint key                                in both places
 #ifndef KINDRED_VALUE_PAGES_H_
 #define KINDRED_VALUE_PAGES_H_
 
@@ -32,6 +38,19 @@ struct PageName {
   static std::optional<PageName> Decode(std::string_view name);
 };
 
+// No parent links to it, and the collection's head does not count it.
+inline constexpr uint64_t kOwnerPage = uint64_t{1} << 63;
+bool IsOwnerPage(std::string_view name);
+
+struct Renamed {
+  uint64_t renames = 0;  // so far, so that an owner page never has the same bytes again
+  std::string_view key;
+
+  std::string Encode() const;
+  // `key` is a view into `bytes`.
+  static std::optional<Renamed> Decode(std::string_view bytes);
+};
+
 // What one command may change of one collection, in one group or transaction.
 inline constexpr size_t kChangedPagesMax = 50'000;
 // What one write deletes of the pages that a trim has detached (tree/detached.h).
@@ -42,6 +61,7 @@ inline constexpr std::string_view kAnchorPrefix = "\xffstaged until ";
 // What commands have done to the pages of one tree, by number. Null: it is deleted.
 struct PageChanges {
   Dot tree;
+  std::string owner;  // as in their names
   std::map<uint64_t, std::shared_ptr<const std::string>> pages;
 };
 

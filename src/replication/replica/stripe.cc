@@ -250,7 +250,9 @@ void Stripe::RaiseFormat(char format, Batch* batch) {
 void Stripe::NoteCollections(std::string_view key, const Record& before, const Record& after,
                              Batch* batch) {
   for (const Version& version : after.versions) {
-    if (format_ != kFormatOfRedis8) RaiseFormat(FormatFor(version), batch);
+    if (format_ < kFormatOfRedis8) RaiseFormat(FormatFor(version), batch);
+    if (version.kind == Kind::kPage && IsOwnerPage(key.substr(kRecordKeyPrefixBytes)))
+      RaiseFormat(kFormatOfValueLog, batch);
   }
   if (!has_collections()) return;
   NoteTreesToReap(key, before, after);

@@ -290,6 +290,8 @@ bool CommitThread::RaiseFormatFor(const PendingCommit& commit) {
       int needed = 0;
       if (change.column == Column::kMeta && change.key == kFinalizedFormatKey) {
         is_finalized_ = absl::SimpleAtoi(std::string(change.value), &needed);
+      } else if (change.column == Column::kMeta && change.key == kFormatKey) {
+        needed = change.value.starts_with(kFormatOfValueLog) ? kFormatOfValueLog : 0;
       } else if (change.column == Column::kBodies && change.what == Batch::What::kPut) {
         needed = static_cast<uint8_t>(is_finalized_ ? kFormatOfHeaders : kFormatOfValueLog);
       } else if (change.column == Column::kBodies) {

@@ -37,7 +37,8 @@ inline constexpr char kFormatOfStrings = 3;
 inline constexpr char kFormatOfCollections = 4;
 inline constexpr char kFormatOfRedis8 = 5;
 // 6 has the column `bodies`. Which of 3 to 5 its values need is then kept under the second name.
-// 7 has the value log for new bodies, and its column (vlog/place.h).
+// 7 has the value log for new bodies, and its column (vlog/place.h). It is also
+// needed for owner pages (value/pages.h), and the first one is noted under the second name, too.
 inline constexpr char kFormatOfHeaders = 6;
 inline constexpr char kFormatOfValueLog = 7;
 inline constexpr std::string_view kValueFormatKey = "value-format";

@@ -433,12 +433,13 @@ def test_two_salvaged_members_do_not_outvote_the_one_that_has_the_values(directo
     assert not wrong_keys(cluster[0], dict.fromkeys(keys, 0))
 
 
-def write_collections(server):
+def write_collections(server, built_as="%s"):
     """Each has a value of its name in a page of its own. They are in database 3, stored as 0."""
     with server.client() as client:
         for key in "torn", "whole":
-            fill(client, "list", key, 2000)
-            client("rpush", key, value(key))
+            fill(client, "list", built_as % key, 2000)
+            client("rpush", built_as % key, value(key))
+            client("rename", built_as % key, key)
             fill(client, "list", key, 2000)
         assert client("swapdb", 0, 3) == "OK"
 
@@ -456,7 +457,7 @@ def salvage_torn_collection(server):
 
 def test_salvage_drops_all_of_a_collection_that_has_no_other_copy(directory):
     server, backups = node(directory).start().wait_ready(), f"{directory}/backups"
-    write_collections(server)
+    write_collections(server, built_as="{%s}next")
     succeeds("backup", address(server), backups)
     said = salvage_torn_collection(server)
     assert 'dropped the key "torn" of database 3' in said and "whole" not in said, said

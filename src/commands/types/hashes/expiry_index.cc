@@ -1,5 +1,8 @@
 #include "hashes/expiry_index.h"
 
+#include <algorithm>
+#include <tuple>
+
 #include "base/bytes.h"
 #include "base/hash.h"
 
@@ -26,6 +29,18 @@ void FieldExpiryIndex::Move(std::string_view name, uint64_t from_ms, uint64_t to
   if (from_ms == to_ms) return;
   if (from_ms != kNever) Erase(name, from_ms);
   if (to_ms != kNever) Insert(name, to_ms);
+}
+
+void FieldExpiryIndex::Fill(std::span<const Expiry> expiries) {
+  if (expiries.empty()) return;
+  std::vector<std::tuple<uint64_t, uint64_t, std::string_view>> order;
+  order.reserve(expiries.size());
+  for (const auto& [name, expires_ms] : expiries)
+    order.emplace_back(expires_ms, Hash64(name), name);
+  std::ranges::sort(order);
+  for (const auto& [expires_ms, hash, name] : order)
+    tree().Append(ExpiryKey(expires_ms, hash), name);
+  collection_.set_due_ms(std::get<0>(order.front()));
 }
 
 std::vector<std::string> FieldExpiryIndex::EarliestNames(uint64_t count) {

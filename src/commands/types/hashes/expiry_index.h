@@ -9,6 +9,7 @@
 #define KINDRED_HASHES_EXPIRY_INDEX_H_
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,6 +20,11 @@ namespace kindred {
 
 class FieldExpiryIndex {
  public:
+  struct Expiry {
+    std::string_view name;
+    uint64_t expires_ms = 0;
+  };
+
   // `collection` outlives it.
   explicit FieldExpiryIndex(Collection& collection) : collection_(collection) {}
 
@@ -27,6 +33,8 @@ class FieldExpiryIndex {
 
   // Either time may be kNever.
   void Move(std::string_view name, uint64_t from_ms, uint64_t to_ms);
+  // Quicker than to move them in one by one. REQUIRES: it is empty
+  void Fill(std::span<const Expiry> expiries);
   std::vector<std::string> EarliestNames(uint64_t count);
   void EraseEarliest(uint64_t count);
 

@@ -18,14 +18,13 @@ struct StoredField {
   Hash::Field field;
 };
 
-std::string EncodeField(const Stamp& stamp, uint64_t sequence, const Hash::Field& field) {
-  std::string bytes;
-  ByteWriter out(&bytes);
+void AppendField(const Stamp& stamp, uint64_t sequence, const Hash::Field& field,
+                 std::string* bytes) {
+  ByteWriter out(bytes);
   EncodeStamp(stamp, out);
   out.Varint(sequence);
   out.Varint(field.expires_ms);
   out.Raw(field.value);
-  return bytes;
 }
 
 StoredField DecodeField(const Dictionary::Item& item) {
@@ -94,7 +93,9 @@ bool Hash::Put(const Field& field) {
   const bool is_full = !is_stored && fields_.size() >= kListpackFieldsMax;
   if (is_full || !FitsListpack(field)) SetNextSequence(kNoSequence);
   const uint64_t sequence = is_new ? TakeSequence() : old.sequence;
-  fields_.Put(place, field.name, EncodeField(collection_.stamp(), sequence, field));
+  std::string value;
+  AppendField(collection_.stamp(), sequence, field, &value);
+  fields_.Put(place, field.name, value);
   FieldExpiryIndex(collection_).Move(field.name, old.field.expires_ms, field.expires_ms);
   return is_new;
 }
@@ -126,13 +127,18 @@ uint64_t Hash::RemoveExpired(uint64_t count_max) {
 void Hash::Fill(std::span<const Field> fields) {
   if (fields.size() > kListpackFieldsMax || !std::ranges::all_of(fields, FitsListpack))
     SetNextSequence(kNoSequence);
-  std::vector<std::string> values(fields.size());
-  std::vector<Dictionary::Item> items(fields.size());
-  for (size_t i = 0; i < fields.size(); ++i) {
-    values[i] = EncodeField(collection_.stamp(), TakeSequence(), fields[i]);
-    items[i] = {fields[i].name, values[i]};
-    FieldExpiryIndex(collection_).Move(fields[i].name, kNever, fields[i].expires_ms);
+  std::string values;
+  std::vector<size_t> ends = {0};
+  std::vector<FieldExpiryIndex::Expiry> expiries;
+  for (const Field& field : fields) {
+    AppendField(collection_.stamp(), TakeSequence(), field, &values);
+    ends.push_back(values.size());
+    if (field.expires_ms != kNever) expiries.push_back({field.name, field.expires_ms});
   }
+  FieldExpiryIndex(collection_).Fill(expiries);
+  std::vector<Dictionary::Item> items(fields.size());
+  for (size_t i = 0; i < fields.size(); ++i)
+    items[i] = {fields[i].name, std::string_view(values).substr(ends[i], ends[i + 1] - ends[i])};
   fields_.Fill(items);
 }
 

@@ -215,10 +215,11 @@ void SortedSet::Erase(uint64_t from, uint64_t to) {
 
 void SortedSet::Fill(std::vector<ScoredMember> members) {
   std::sort(members.begin(), members.end());
-  std::string scores;
+  std::string scores, key;
   for (const auto& [member, score] : members) {
-    by_score_.Append(OrderKey(member, score), TailOf(member));
-    scores += EncodeScore(score);
+    key.assign(EncodeScore(score));
+    scores += key;
+    by_score_.Append(key.append(member, 0, kHeadBytesMax), TailOf(member));
     NoteGrowth(member);
   }
   std::vector<Dictionary::Item> items;

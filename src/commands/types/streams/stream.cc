@@ -99,13 +99,31 @@ void Stream::Scan(RankRange ranks, Tree::Order order,
   });
 }
 
-void Stream::Append(StreamId id, std::span<const std::string_view> words) {
-  std::string encoded;
-  ByteWriter out(&encoded);
+void Stream::AppendTo(StreamBlocks& blocks, StreamId id, std::span<const std::string_view> words,
+                      std::string* encoded) {
+  encoded->clear();
+  ByteWriter out(encoded);
   for (const std::string_view word : words) out.Bytes(word);
-  StreamBlocks blocks = OpenBlocks();
   blocks.Append(id, words);
-  entries().Append(EntryKey(id), encoded);
+  entries().Append(EntryKey(id), *encoded);
+}
+
+void Stream::Fill(size_t count, EntryAt entry_at, const Counters& counters) {
+  StreamBlocks blocks = OpenBlocks();
+  std::vector<std::string_view> words;
+  std::string encoded;
+  for (size_t i = 0; i < count; ++i) {
+    const StreamId id = entry_at(i, &words);
+    AppendTo(blocks, id, words, &encoded);
+  }
+  StoreCounters(counters);
+  blocks.Save(Totals());
+}
+
+void Stream::Append(StreamId id, std::span<const std::string_view> words) {
+  StreamBlocks blocks = OpenBlocks();
+  std::string encoded;
+  AppendTo(blocks, id, words, &encoded);
   Counters changed = counters();
   changed.last_id = id;
   ++changed.entries_added;

@@ -17,7 +17,9 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/container/inlined_vector.h"
 #include "absl/functional/function_ref.h"
@@ -86,6 +88,10 @@ class Stream {
 
   // REQUIRES: id > counters().last_id, and `words` is one or more pairs of a field and its value
   void Append(StreamId id, std::span<const std::string_view> words);
+  // Quicker than to append them one by one. `entry_at` returns the id of the i-th entry, and
+  // replaces `words`. REQUIRES: it is new, and the ids ascend
+  using EntryAt = absl::FunctionRef<StreamId(size_t i, std::vector<std::string_view>* words)>;
+  void Fill(size_t count, EntryAt entry_at, const Counters& counters);
   // False: there is no such entry.
   bool Delete(StreamId id);
   // The same as a part of trimming, which leaves max_deleted_id alone.
@@ -98,6 +104,8 @@ class Stream {
   StreamBlocks::Extent BlockAt(uint64_t rank) const;
 
  private:
+  void AppendTo(StreamBlocks& blocks, StreamId id, std::span<const std::string_view> words,
+                std::string* encoded);
   StreamBlocks OpenBlocks() const;
   StreamBlocks::Totals Totals() const { return {size(), counters().entries_added}; }
   Tree& entries() const { return tree(StreamTree::kEntries); }

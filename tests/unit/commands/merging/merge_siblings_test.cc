@@ -88,6 +88,19 @@ TEST_F(MergeSiblingsTest, AddsAndRemovesOfBothSidesCount) {
   EXPECT_EQ(Members(stored), "bread eggs salt");
 }
 
+// The key may have grown again meanwhile, and have handed that tree to another one.
+TEST_F(MergeSiblingsTest, AnEditThatGrowsDoesNotUseTheTreeThatItsKeyOnceHad) {
+  const std::string large(5000, 'x');
+  const auto tree_of = [](const Record& record) {
+    return CollectionHead::Of(*Newest(record)).tree;
+  };
+  const Record shrunk = Guarded(Guarded({}, {"sadd", "k", "tea", large}), {"srem", "k", large});
+  ASSERT_NE(tree_of(shrunk), Dot());
+  const Record grown = Guarded(Edited(shrunk, kLeft, {"sadd", "k", "milk"}), {"sadd", "k", large});
+  EXPECT_NE(tree_of(grown), tree_of(shrunk));
+  EXPECT_EQ(Members(grown), "milk tea " + large);
+}
+
 TEST_F(MergeSiblingsTest, AConcurrentAddWinsOverALaterRemove) {
   const Record cart = Guarded({}, {"sadd", "k", "milk", "tea"});
   const Record added = Edited(cart, kLeft, {"sadd", "k", "milk"});
