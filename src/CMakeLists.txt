@@ -137,6 +137,7 @@ target_link_libraries(kindred_config PRIVATE PkgConfig::tomlplusplus ${re2_LINK_
 target_include_directories(kindred_config SYSTEM PRIVATE ${re2_INCLUDE_DIRS})
 set_source_files_properties(frontend/config/toml_file.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 kindred_libraries(system spdlog::spdlog Threads::Threads)
+target_link_libraries(kindred_system PRIVATE nlohmann_json::nlohmann_json)
 target_link_libraries(kindred_vlog PRIVATE PkgConfig::lz4)
 target_link_libraries(kindred_disk PRIVATE ${LIBAIO})
 kindred_libraries(wal RocksDB::rocksdb)

@@ -4,10 +4,12 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <ctime>
+#include <filesystem>
 #include <iostream>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <system_error>
 #include <utility>
 #include <vector>
 
@@ -210,6 +212,19 @@ bool RefusesUrlOptions(const CLI::App& app, std::string_view role, const char* g
   return false;
 }
 
+// Prints an error if what stands for a file or a URL is a HOST:PORT.
+bool RefusesAddress(const std::string& path, std::string_view more = {}) {
+  const std::string address = path.substr(path.rfind('@') + 1);  // without a password
+  if (path.find('/') != std::string::npos || address.find(':') == std::string::npos ||
+      !ParseHostAndPort(address).ok())
+    return false;
+  fmt::print(
+      stderr,
+      "kindred: a running server is named as redis://{0}, and a file of that name as ./{0}{1}\n",
+      address, more);
+  return true;
+}
+
 constexpr const char* kLiveExportGroup = "To a running Redis";
 
 void AddLiveExportOptions(CLI::App* app, LiveExportOptions* options) {
@@ -229,6 +244,7 @@ void AddLiveExportOptions(CLI::App* app, LiveExportOptions* options) {
 int Export(const CLI::App& app, BackupOptions options, const TlsOptions& tls,
            LiveExportOptions live) {
   options.skip_unknown = live.skip_unknown;
+  if (RefusesAddress(options.path)) return 1;
   if (!IsRedisUrl(options.path))
     return RefusesUrlOptions(app, "target", kLiveExportGroup) ? 1 : RunExport(options, tls);
   for (const char* name : {"--redis", "--backup", "--partial"}) {
@@ -264,6 +280,10 @@ void AddLiveImportOptions(CLI::App* app, LiveImportOptions* options) {
 
 int Import(const CLI::App& app, const LiveImportOptions& options) {
   if (IsRedisUrl(options.source)) return RunLiveImport(options);
+  if (std::error_code error;
+      !std::filesystem::exists(options.source, error) &&
+      RefusesAddress(options.source, "; the source comes first, and then a node of the cluster"))
+    return 1;
   if (RefusesUrlOptions(app, "source", kLiveImportGroup)) return 1;
   return RunImportFile(options, options.target_tls);
 }
@@ -428,8 +448,11 @@ void AddRestoreOptions(CLI::App* restore, BackupOptions* options) {
   CLI::Option* match =
       restore
           ->add_option_function<std::string>(
-              "--match", [options](const std::string& text) { options->selection.pattern = text; },
-              "Restore only the keys that match, also into a cluster that is in use")
+              "--match",
+              [options](const std::string& text) { options->selection.patterns.push_back(text); },
+              "Restore only the keys that match, also into a cluster that is in use; may be "
+              "repeated")
+          ->trigger_on_parse()  // As a list, CLI11 would take the brackets off [ab].
           ->option_text("PATTERN")
           ->type_name("PATTERN");
   restore->add_flag("--replace", options->replaces_keys,
@@ -449,7 +472,8 @@ Backups AddBackups(CLI::App* app, BackupOptions* options, TlsOptions* tls) {
       "backup",
       "Back up a running cluster into a folder or S3; later backups there are incremental");
   argument(backup, "address", &options->address, "HOST:PORT",
-           "Any client port of any node; without it, --verify only checks the folder");
+           "Any client port of any node; --list needs none, and without it --verify only checks "
+           "the folder");
   const CLI::Option* dir = argument(backup, "dir", &options->path, "DIR",
                                     "The folder, or s3://BUCKET/PREFIX with the AWS_* variables")
                                ->required(false);
@@ -467,6 +491,8 @@ Backups AddBackups(CLI::App* app, BackupOptions* options, TlsOptions* tls) {
       ->check(CLI::Range(1, 999'999).description(""))
       ->option_text("N")
       ->type_name("N");
+  backup->add_flag("--list", options->lists, "Only list the folder's backups, without reading them")
+      ->excludes("--full", "--take-over", "--verify", "--keep");
 
   CLI::App* restore = app->add_subcommand(
       "restore", "Restore a backup into an empty cluster, or some keys into any");
@@ -620,7 +646,11 @@ int Main(int argc, char** argv) {
   CLI::App* check_config = AddCheckConfig(&app, &config_file);
   const Described described = AddDescribed(&app);
 
-  CLI11_PARSE(app, argc, argv);
+  try {
+    app.parse(argc, argv);
+  } catch (const CLI::ParseError& error) {
+    return app.exit(error) == 0 ? 0 : 1;  // CLI11 has a code for each kind of mistake.
+  }
   HidePasswords(argc, argv);
   connection.tls.typed_host = TypedHost(app);
   if (*local) {

@@ -41,9 +41,13 @@ RdbFormat FormatOf(const BackupOptions& options) {
   return {version, options.skip_unknown};
 }
 
-bool LooksLikeAddress(const std::string& path) {
-  return path.find(':') != std::string::npos && path.find('/') == std::string::npos &&
-         ParseHostAndPort(path).ok();
+// Whoever empties that, to replace the node, would delete the backups too.
+absl::Status CheckIsNoDataDirectory(const std::string& path) {
+  if (std::error_code error;
+      !std::filesystem::exists(std::filesystem::path(path) / "CURRENT", error))
+    return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      path + " is the data directory of a node; a backup needs a folder of its own");
 }
 
 class BackupCommand {
@@ -66,10 +70,12 @@ class BackupCommand {
   }
 
   absl::Status Backup() {
+    if (options_.lists) return List();
     if (options_.address.empty() && (!options_.verifies || options_.keep != 0))
       return absl::InvalidArgumentError("a backup needs HOST:PORT and DIR; see --help");
     auto folder = OpenFolder(options_.path);
     if (options_.address.empty()) return folder.ok() ? Verify(*folder).status : folder.status();
+    if (absl::Status own = CheckIsNoDataDirectory(options_.path); !own.ok()) folder = own;
     absl::Status found = nodes_.Find(options_.address);
     // Also if the target is unusable, so that the nodes can tell that no backup succeeds.
     if (found.ok() && !options_.is_partial) nodes_.Report("TRIED", "1");
@@ -111,11 +117,6 @@ class BackupCommand {
     if (options_.path == "-")
       return absl::InvalidArgumentError(
           "an export needs a file; redis-cli --rdb - writes to the standard output");
-    if (LooksLikeAddress(options_.path)) {
-      return absl::InvalidArgumentError(
-          fmt::format("a running server is named as redis://{0}, and a file of that name as ./{0}",
-                      options_.path));
-    }
     if (absl::Status local = CheckIsLocalPath(options_.path);
         !local.ok() && !IsS3Url(options_.path))
       return local;
@@ -247,6 +248,26 @@ class BackupCommand {
     if (options_.is_partial || why.find("a snapshot needs a majority") == std::string::npos)
       return status;
     return {status.code(), why + "; --partial takes what can be reached"};
+  }
+
+  // Reads only the manifests.
+  absl::Status List() {
+    if (!options_.address.empty())
+      return absl::InvalidArgumentError("--list takes only DIR, and no HOST:PORT");
+    const auto folder = OpenFolder(options_.path);
+    const auto numbers = folder.ok() ? folder->List() : folder.status();
+    if (!numbers.ok()) return numbers.status();
+    size_t unread = 0;
+    for (const uint64_t number : *numbers) {
+      const auto backup = folder->ReadManifest(number);
+      if (IsInterrupted()) return absl::CancelledError();
+      backup.ok() ? reporter_.Say(DescribeBackup(*backup))
+                  : reporter_.Warn(std::string(backup.status().message()));
+      unread += backup.ok() ? 0 : 1;
+    }
+    if (unread == 0) return absl::OkStatus();
+    return absl::DataLossError(
+        fmt::format("{} of {} backups cannot be listed", unread, numbers->size()));
   }
 
   // The checksums of all backups, and every value of the latest.

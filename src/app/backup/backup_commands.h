@@ -11,13 +11,14 @@
 namespace kindred {
 
 struct BackupOptions {
-  std::string address;  // backup: empty to only verify. export: it may be a backup folder.
+  std::string address;  // backup: empty to only list or verify. export: it may be a backup folder.
   std::string path;     // the folder; of export, the file. Either may be an s3:// URL.
   std::string user;     // empty: the default user
   uint64_t number = 0;  // of the backup that is read; 0: the latest
   uint64_t keep = 0;    // so many of the latest backups; 0: all
   uint64_t bytes_per_s = 0;
   bool is_full = false;
+  bool lists = false;
   bool verifies = false;
   bool is_partial = false;
   bool takes_over = false;

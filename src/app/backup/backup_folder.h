@@ -55,6 +55,7 @@ class BackupFolder {
 
   // The numbers of its backups, ascending; an error if there is none.
   absl::StatusOr<std::vector<uint64_t>> List() const;
+  absl::StatusOr<BackupManifest> ReadManifest(uint64_t number) const;
   // A backup's manifest, and before it those that it builds on. Number 0: the latest.
   absl::StatusOr<std::vector<BackupManifest>> ChainOf(uint64_t number) const;
   // The latest manifest that is not damaged. Its number is 0 if there is none.
@@ -75,7 +76,6 @@ class BackupFolder {
   absl::StatusOr<size_t> Prune(size_t keep);
 
  private:
-  absl::StatusOr<BackupManifest> ReadManifest(uint64_t number) const;
   absl::StatusOr<NodeIds> ReadNodes(uint64_t number) const;
   // Returns whether the next backup may be one without keys.
   absl::StatusOr<bool> CheckSeries(const std::vector<std::string>& names,

@@ -4,14 +4,15 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace kindred {
 
 struct KeySelection {
-  std::optional<int> db;               // as clients named it when the backup was taken
-  std::optional<std::string> pattern;  // as in SCAN
+  std::optional<int> db;              // as clients named it when the backup was taken
+  std::vector<std::string> patterns;  // as in SCAN; a key has to match one, if there are any
 
-  bool is_given() const { return db.has_value() || pattern.has_value(); }
+  bool is_given() const { return db.has_value() || !patterns.empty(); }
 };
 
 }  // namespace kindred

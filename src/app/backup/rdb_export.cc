@@ -128,7 +128,9 @@ class RdbExport {
     }
     out_.Raw(functions->substr(0, functions->size() - kPayloadFooterBytes));
     const auto visit = [&](const RecordKeyFields& key, uint8_t db, const Record& record) {
-      const bool matches = !selection.pattern.has_value() || GlobMatch(*selection.pattern, key.key);
+      const auto fits = [&key](const std::string& pattern) { return GlobMatch(pattern, key.key); };
+      const bool matches =
+          selection.patterns.empty() || std::ranges::any_of(selection.patterns, fits);
       return matches ? TryKey(key, db, record) : SkipKey();
     };
     status_.Update(ForEachSnapshotKey(files_, snapshot_, visit, selection.db));

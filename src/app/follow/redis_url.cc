@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_replace.h"
 #include "url/percent_encoding.h"
 #include "url/url.h"
@@ -67,9 +68,14 @@ absl::StatusOr<RedisUrl> ResolveRedisUrl(std::string_view text, const std::strin
 
 absl::Status WithUrlOptions(const absl::Status& error, const std::string& role) {
   const std::string prefix = " --" + role + "-";
-  return {error.code(), absl::StrReplaceAll(error.message(), {{"use --tls", "use rediss://"},
-                                                              {"leave out --tls", "use redis://"},
-                                                              {" --", prefix}})};
+  std::string text = absl::StrReplaceAll(
+      error.message(),
+      {{"use --tls", "use rediss://"}, {"leave out --tls", "use redis://"}, {" --", prefix}});
+  if (text.find("NOAUTH") != std::string::npos || text.find("WRONGPASS") != std::string::npos) {
+    text += "; the " + role + "'s password is taken from its URL, or else from KINDRED_" +
+            absl::AsciiStrToUpper(role) + "_AUTH";
+  }
+  return {error.code(), text};
 }
 
 }  // namespace kindred

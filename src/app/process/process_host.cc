@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <system_error>
 #include <utility>
+#include <vector>
 
 #include "process/allocator.h"
 #include "process/process_facts.h"
@@ -129,6 +130,16 @@ absl::Status ProcessHost::ConfigureTls(const Config& config) {
         std::string(status.message()));
   }
   return status;
+}
+
+void ProcessHost::Audit(const AuditRecord& record) {
+  std::vector<LogField> fields = {
+      {"command", record.command},  {"args", record.args}, {"outcome", NameOf(record.outcome)},
+      {"error", record.error},      {"user", record.user}, {"client", record.client},
+      {"name", record.client_name}, {"via", record.via},   {"within", record.within}};
+  if (record.db != 0) fields.push_back({"db", uint64_t{record.db}});
+  if (record.repeats != 0) fields.push_back({"repeats", record.repeats});
+  LogAudit(std::move(fields));
 }
 
 // The main thread waits for it.

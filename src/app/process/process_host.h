@@ -37,6 +37,7 @@ class ProcessHost : public Host {
   absl::Status ConfigureTls(const Config& config) override;
   CertificateExpiry certificate_expiry() const override { return tls_.expiry(); }
   PeerTlsFacts peer_tls() const override { return peer_tls_.facts(); }
+  void Audit(const AuditRecord& record) override;
   void Stop() override;
   void Join(const std::string& member, const std::string& gone) override {
     joins_.Ask({member, gone});

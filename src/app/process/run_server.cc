@@ -47,6 +47,7 @@ absl::Status RunServer(Config config, const std::string& config_file, const std:
   Background background;
   if (status.ok() && Background::IsWanted(config)) status = background.Enter();
   const bool log_waits = LogWaitsForData(config);
+  SetLogFormat(config.GetText("log-format"));
   if (status.ok()) {
     status = StartLog(config.GetText("loglevel"), log_waits ? "" : config.GetText("logfile"));
   }

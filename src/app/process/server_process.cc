@@ -381,7 +381,6 @@ void ServerProcess::ServeClients() {
 
 absl::Status ServerProcess::WaitForTheEnd() {
   auto next_second = Clock::now();
-  std::string level = config_.GetText("loglevel");
   std::string below_majority;
   while (!signals_.Wait(watch_->pause())) {
     if (shared_->cluster().has_left()) {
@@ -418,10 +417,9 @@ absl::Status ServerProcess::WaitForTheEnd() {
     FollowLogFile();  // logrotate sends no signal where it was set up for a Redis
     KeepHugePagesWhole();
     ReloadChangedTlsFiles();
-    if (std::string now = server_->config().GetText("loglevel"); now != level) {
-      level = std::move(now);
-      SetLogLevel(level);
-    }
+    const Config config = server_->config();
+    SetLogLevel(config.GetText("loglevel"));
+    SetLogFormat(config.GetText("log-format"));
   }
   return absl::OkStatus();
 }
@@ -495,6 +493,7 @@ void ServerProcess::Stop() {
   while (!is_at_rest() && Clock::now() < deadline) std::this_thread::sleep_for(kDrainLookEvery);
   for (auto& loop : loops_) loop->BeginStop();
   for (auto& loop : loops_) loop->Join();
+  server_->audit_log().Flush();
   workers_->Stop();
   shared_->slow_scripts().KillAll();
   shared_->indexes().Stop();

@@ -52,6 +52,10 @@ std::string ChoicesText(const RecoveryFacts& facts, std::string_view address) {
         fmt::format("The cluster has its majorities, so `kindred {}` does this without force.\n",
                     facts.is_moving ? "cancel` or `kindred leave" : "leave` or `kindred replace");
   }
+  if (facts.without_majority > 0 &&
+      !std::ranges::all_of(facts.lost, &RecoveryFacts::Lost::is_outdated))
+    text +=
+        "If a node does not start because its log is damaged, try `kindred salvage DIR` first.\n";
   if (std::ranges::any_of(facts.lost, &RecoveryFacts::Lost::is_outdated)) {
     text += fmt::format(
         "To keep the outdated nodes with their data, though deleted keys may return:\n"

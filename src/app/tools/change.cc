@@ -126,9 +126,15 @@ int RunFinalize(const std::string& address, const ConnectionOptions& connection)
   std::signal(SIGPIPE, SIG_IGN);  // a node that hangs up is an error, which is told
   auto client = connection.Greet(address, kChangeTimeoutMs);
   if (!client.ok()) return ReportFailure(client.status());
+  const std::string before = client->AskText({"INFO", "kindred"}).value_or("");
   const auto reply = AskForChange(*client, {"KINDRED", "FINALIZE"});
   if (!reply.ok()) return ReportFailure(reply.status());
-  fmt::print("the upgrade is finalized; no node can go back to the previous release\n");
+  if (FieldOf(before, "upgrade_finalized") == "1") {
+    fmt::print("nothing was changed: the cluster is already finalized, at data format {}\n",
+               FieldOf(before, "finalized_format"));
+  } else {
+    fmt::print("the upgrade is finalized; no node can go back to the previous release\n");
+  }
   return 0;
 }
 

@@ -21,8 +21,8 @@ std::string RemovalText(const DeadNodeFacts& facts) {
     return facts.is_given_up ? "Some of its keys have no majority."
                              : "Start it if you can: some keys have no majority.";
   if (!facts.has_voters)
-    return "Nothing can be changed without a majority of the members: start them, or see `kindred "
-           "recover`.";
+    return "Nothing can be changed without a majority of the members: start them.\nIf their logs "
+           "are damaged, see `kindred salvage`; if they are lost, `kindred recover`.";
   std::vector<int64_t> after_s = facts.remove_after_s;
   std::erase(after_s, 0);
   std::ranges::sort(after_s);
@@ -140,10 +140,11 @@ std::string NextStepText(const OutageFacts& facts) {
       are_all_outdated) {
     text += "Run `kindred recover` at a node that is not outdated.\n";
   } else if (facts.without_majority > facts.blocked_by_move) {
-    text += facts.nodes_down == 0
-                ? "Wait until the nodes are filled. If no copy is left, see `kindred recover`.\n"
-                : "Start the nodes that are down. If they are lost for good, see `kindred "
-                  "recover`.\n";
+    text +=
+        facts.nodes_down == 0
+            ? "Wait until the nodes are filled. If no copy is left, see `kindred recover`.\n"
+            : "Start the nodes that are down. If their logs are damaged, stop them and run\n"
+              "`kindred salvage DIR` for each. If they are lost for good, see `kindred recover`.\n";
   }
   if (!facts.awaited.empty() && !facts.is_recovering && facts.blocked_by_move == 0)
     return text + "\n" + AwaitedNodesText(facts.awaited, facts.is_moving);

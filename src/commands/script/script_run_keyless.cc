@@ -88,9 +88,17 @@ void ScriptRun::RunKeyless(const CommandRow& row, Args args, ReplyWriter& reply)
     context().missing_inputs.queries = true;
     return reply.Nil();
   }
+  const bool is_guess = context().guess != nullptr || !context().missing_inputs.empty();
+  const size_t before = reply.out()->size();
   const bool is_done = RunOnKeyspace(row, args, reply) ||
                        (context().queries->cluster_face && RunOnSlot(row, args, reply));
-  if (!is_done) AskSession(row, args, reply);
+  if (!is_done) return AskSession(row, args, reply);
+  // A flush or a swap counts only once the client's session has put it into the audit log.
+  if ((row.flags & kFlagWrite) == 0 || is_guess || (*reply.out())[before] == '-') return;
+  ScriptQueries::Command notice{
+      .args = {"_audit", std::to_string(call_.databases().Named(call_.db))}};
+  notice.args.insert(notice.args.end(), args.begin(), args.end());
+  context().ReplyTo(notice);
 }
 
 // Those that any node can answer.

@@ -2,12 +2,19 @@
 
 #include <sys/stat.h>
 
+#include <algorithm>
+#include <atomic>
+#include <chrono>
+#include <ctime>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
+#include "base/quoted.h"
+#include "fmt/chrono.h"
+#include "nlohmann/json.hpp"
 #include "spdlog/sinks/basic_file_sink.h"
 #include "spdlog/sinks/dist_sink.h"
 #include "spdlog/sinks/stdout_sinks.h"
@@ -45,7 +52,49 @@ const char* Word(LogLevel level) {
   return "";
 }
 
-constexpr const char* kPattern = "%Y-%m-%d %H:%M:%S.%e %v";
+enum class LogFormat : uint8_t { kLegacy, kLogfmt, kJson };
+std::atomic<LogFormat> log_format = LogFormat::kLegacy;
+std::atomic<spdlog::level::level_enum> lowest_level = spdlog::level::info;
+
+// The other formats have the time among their fields.
+const char* Pattern() {
+  return log_format == LogFormat::kLegacy ? "%Y-%m-%d %H:%M:%S.%e %v" : "%v";
+}
+
+std::string WithoutControlCharacters(std::string_view text) {
+  std::string line;
+  for (const unsigned char c : text) {
+    absl::ascii_iscntrl(c) ? line += fmt::format("\\x{:02x}", c) : line += static_cast<char>(c);
+  }
+  return line;
+}
+
+std::string AsLogfmt(const std::vector<LogField>& fields) {
+  const auto is_plain = [](unsigned char c) {
+    return absl::ascii_isgraph(c) && c != '"' && c != '=' && c != '\\';
+  };
+  std::string line;
+  for (const auto& [name, value] : fields) {
+    const std::string text = std::visit([](auto each) { return fmt::to_string(each); }, value);
+    line += fmt::format("{}{}={}", line.empty() ? "" : " ", name,
+                        std::ranges::all_of(text, is_plain) ? text : Quoted(text));
+  }
+  return line;
+}
+
+// With the time and the level. REQUIRES: it is not the legacy format
+std::string StructuredLine(std::string_view level, std::vector<LogField> fields) {
+  const auto ms =
+      std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
+  const std::string time = fmt::format("{:%Y-%m-%dT%H:%M:%S}.{:03}Z",
+                                       fmt::gmtime(static_cast<std::time_t>(ms / 1000)), ms % 1000);
+  fields.insert(fields.begin(), {{"time", time}, {"level", level}});
+  if (log_format == LogFormat::kLogfmt) return AsLogfmt(fields);
+  nlohmann::ordered_json json;
+  for (const LogField& field : fields)
+    std::visit([&](auto value) { json[std::string(field.name)] = value; }, field.value);
+  return json.dump(-1, ' ', /*ensure_ascii=*/true, nlohmann::json::error_handler_t::replace);
+}
 
 // The one place that lines go to, which may change while others log.
 spdlog::sinks::dist_sink_mt& Place() {
@@ -59,7 +108,8 @@ spdlog::sinks::dist_sink_mt& Place() {
 spdlog::logger& Logger() {
   static spdlog::logger* const logger = [] {
     auto* made = new spdlog::logger("kindred", spdlog::sink_ptr(&Place(), [](auto*) {}));
-    made->set_pattern(kPattern);
+    made->set_pattern(Pattern());
+    made->set_level(spdlog::level::trace);
     made->flush_on(spdlog::level::trace);
     return made;
   }();
@@ -100,7 +150,7 @@ bool IsInPlace(const OpenFile& file) {
 absl::Status OpenLogFile(const std::string& path) {
   try {
     auto sink = std::make_shared<spdlog::sinks::basic_file_sink_mt>(path);
-    sink->set_pattern(kPattern);
+    sink->set_pattern(Pattern());
     PutInto(sink);
   } catch (const spdlog::spdlog_ex&) {
     return absl::InvalidArgumentError(fmt::format("the log file {} cannot be opened", path));
@@ -133,17 +183,38 @@ void FollowLogFile() {
 }
 
 void SetLogLevel(std::string_view level) {
-  if (level == "nothing") Logger().set_level(spdlog::level::off);
+  if (level == "nothing") lowest_level = spdlog::level::off;
   for (LogLevel each :
        {LogLevel::kDebug, LogLevel::kVerbose, LogLevel::kNotice, LogLevel::kWarning}) {
-    if (level == Word(each)) Logger().set_level(SpdlogLevel(each));
+    if (level == Word(each)) lowest_level = SpdlogLevel(each);
   }
 }
 
-bool LogEnabled(LogLevel level) { return Logger().should_log(SpdlogLevel(level)); }
+void SetLogFormat(std::string_view format) {
+  const LogFormat wanted = format == "json"     ? LogFormat::kJson
+                           : format == "logfmt" ? LogFormat::kLogfmt
+                                                : LogFormat::kLegacy;
+  if (log_format.exchange(wanted) != wanted) Logger().set_pattern(Pattern());
+}
+
+bool LogEnabled(LogLevel level) { return SpdlogLevel(level) >= lowest_level; }
 
 void LogLine(LogLevel level, std::string_view text) {
-  Logger().log(SpdlogLevel(level), "{}: {}", Word(level), text);
+  if (!LogEnabled(level)) return;
+  Logger().log(SpdlogLevel(level), "{}",
+               log_format == LogFormat::kLegacy
+                   ? fmt::format("{}: {}", Word(level), WithoutControlCharacters(text))
+                   : StructuredLine(Word(level), {{"message", text}}));
+}
+
+void LogAudit(std::vector<LogField> fields) {
+  std::erase_if(fields, [](const LogField& field) {
+    const auto* text = std::get_if<std::string_view>(&field.value);
+    return text != nullptr && text->empty();
+  });
+  Logger().info("{}", log_format == LogFormat::kLegacy
+                          ? "audit: " + AsLogfmt(fields)
+                          : StructuredLine("audit", std::move(fields)));
 }
 
 }  // namespace kindred

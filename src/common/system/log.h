@@ -2,13 +2,18 @@
 #define KINDRED_SYSTEM_LOG_H_
 
 // The server's log: one line per event, to standard error or to a file, each with its time and one
-// of Redis's four levels. A thin door to spdlog, so that nothing else knows it.
+// of Redis's four levels, as text, logfmt or JSON. Line ends and other control characters in a text
+// are escaped, so it cannot pass for another line. A thin door to spdlog, so that nothing else
+// knows it.
 //
 // Threads: any, once StartLog has returned. Before that, lines go to standard error.
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <variant>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "fmt/format.h"
@@ -26,9 +31,18 @@ void AlsoLogToSystem(const std::string& name, std::string_view facility);
 // old one. Only the thread that has called StartLog.
 void FollowLogFile();
 void SetLogLevel(std::string_view level);
+// `format` is a value of the option log-format. Only the thread that calls StartLog.
+void SetLogFormat(std::string_view format);
 
 bool LogEnabled(LogLevel level);
 void LogLine(LogLevel level, std::string_view text);
+
+struct LogField {
+  std::string_view name;
+  std::variant<std::string_view, uint64_t> value;
+};
+// A line of the level "audit", which no loglevel suppresses. Empty texts are left out.
+void LogAudit(std::vector<LogField> fields);
 
 template <typename... Args>
 void Log(LogLevel level, fmt::format_string<Args...> format, Args&&... args) {

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "acl/audit_log.h"
 #include "config/config.h"
 #include "store/files.h"
 
@@ -90,6 +91,9 @@ class Host : public Files {
   virtual absl::Status ConfigureTls(const Config& config) = 0;
   virtual CertificateExpiry certificate_expiry() const = 0;
   virtual PeerTlsFacts peer_tls() const = 0;
+
+  // Adds the record to the log. Blocks on it.
+  virtual void Audit(const AuditRecord& record) = 0;
 
   // The process is to end, as a SIGTERM would have it.
   virtual void Stop() = 0;

@@ -218,7 +218,6 @@ constexpr std::array kIdleRows = {
     IdleText("bind-source-addr", "", "", kOfProcess),
     IdleEnum("sanitize-dump-payload", "no", "no|yes|clients", kOfProcess),
     Bool("hide-user-data-from-log", "", "no", kOfProcess),
-    IdleEnum("log-format", "legacy", "legacy|logfmt|json", kOfProcess),
     IdleEnum("log-timestamp-format", "legacy", "legacy|iso8601|milliseconds", kOfProcess),
     Bool("extended-redis-compatibility", "", "no", kOfProcess),
     Bool("mptcp", "", "no", kOfProcess, kFixed),

@@ -167,13 +167,17 @@ void HttpConnection::OnHead(bool has_body) {
 }
 
 std::optional<HttpResponse> HttpConnection::Admit() {
-  if (auto refusal = ResolveTarget(&request_, arrival_.tls)) return refusal;
+  if (auto refusal = ResolveTarget(&request_, io_->has_tls)) return refusal;
   if (auto refusal = CheckOrigin(request_)) return refusal;
   auto found = FindRoute(site_->routes, &request_);
   if (auto* refusal = std::get_if<HttpResponse>(&found)) return std::move(*refusal);
   route_ = std::get<const HttpRoute*>(found);
   session_->ResetState();
   if (route_->access == HttpAccess::kAnybody) return std::nullopt;
+  if (arrival_.tls && !io_->has_tls) {
+    return HttpError(403, "forbidden",
+                     "use https://; only the health checks are served without TLS");
+  }
   if (io_->lacks_certificate) {
     return HttpError(403, "forbidden", "a client certificate is required (tls-auth-clients)");
   }

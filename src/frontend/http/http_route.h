@@ -55,7 +55,7 @@ enum class HttpAccess : uint8_t {
   // Needs Basic authentication unless the default user has no password. The ACL applies to the
   // commands that the handler runs, and to HttpRoute::permission.
   kUser,
-  // Needs neither a password nor a client certificate, and is served in protected mode, while
+  // Needs no password, no TLS and no client certificate, and is served in protected mode, while
   // loading and beyond maxclients. It runs no commands and gets no body.
   kAnybody,
 };

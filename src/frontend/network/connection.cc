@@ -53,6 +53,7 @@ bool Connection::Open(int socket, std::unique_ptr<TlsSession> tls) {
   names.connection = id_;
   session_.emplace(loop_.server(), loop_.node(), face_, std::move(names), heard_ms_);
   if (gateway_ != nullptr) {
+    if (encrypted) stream_.AlsoAcceptPlain();  // for the probes of load balancers
     session_->ServeGateway();
     gateway_->Open(
         *session_,

@@ -19,7 +19,7 @@ void Connection::FeedGateway(std::string_view bytes) {
 // Returns whether another call may get further.
 bool Connection::AdvanceGateway(uint64_t durable) {
   Gateway::Io io{loop_.now_ms(), loop_.Drains(face_), stream_.unsent_bytes() > 0,
-                 stream_.lacks_certificate()};
+                 stream_.lacks_certificate(), stream_.has_tls()};
   StartWaiting(durable);
   if (session_->has_dropped_reply()) return false;
   session_->TakeOutput(durable, &io.replies);

@@ -34,6 +34,7 @@ class Gateway {
     bool draining = false;           // The node is shutting down.
     bool backed_up = false;          // The client has not taken all earlier output.
     bool lacks_certificate = false;  // See TlsSession.
+    bool has_tls = false;            // A port with TLS also takes plain connections.
     std::string replies = {};        // In: whole replies of the session.
     std::string commands = {};       // Out: for the session.
     std::string output = {};         // Out: for the client.

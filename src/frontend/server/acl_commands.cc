@@ -18,6 +18,7 @@
 #include "server/help.h"
 #include "session/server.h"
 #include "session/session.h"
+#include "stats/command_log.h"
 
 namespace kindred {
 namespace {
@@ -249,6 +250,23 @@ void AclHelp(Session&, Args args, ReplyWriter& reply, uint64_t) {
 }
 
 constexpr uint32_t kAclAnyTime = kFlagNoScript | kFlagLoading | kFlagStale;
+// A word that is no rule may be a part of a password.
+AuditedCall AuditSetUser(const CommandTable& commands, Args words) {
+  const auto is_password = [](std::string_view word) { return word.find_first_of("><#!") == 0; };
+  AuditedCall call;
+  call.Show(is_password(words[0]) ? kRedacted : words[0]);
+  for (const std::string& rule : MergeSelectors(words.subspan(1)).rules) {
+    AclUser user("", /*all_channels=*/false);
+    const bool is_shown = !is_password(rule) && !ApplyAclRule(commands, rule, &user).has_value();
+    call.Show(is_shown ? std::string_view(rule) : kRedacted);
+  }
+  return call;
+}
+
+AuditedCall AuditDryRun(const CommandTable& commands, Args words) {
+  return AuditAsRead(commands, words.first(2));
+}
+
 constexpr uint32_t kAdmin = kFlagAdmin | kAclAnyTime;
 
 constexpr SessionCommand kAclCommands[] = {
@@ -286,7 +304,8 @@ constexpr SessionCommand kAclCommands[] = {
              .group = "server",
              .complexity = "O(1)",
              .arguments = "username command [arg]..."},
-     .run = DryRun},
+     .run = DryRun,
+     .audit = AuditDryRun},
     {.row = {.name = "acl|genpass",
              .arity = -2,
              .flags = kAclAnyTime,
@@ -304,7 +323,8 @@ constexpr SessionCommand kAclCommands[] = {
              .group = "server",
              .complexity = "O(N) for a user with N rules",
              .arguments = "username"},
-     .run = GetUser},
+     .run = GetUser,
+     .audit = AuditAsRead},
     {.row = HelpRow("acl|help", "6.0.0", "server"), .run = AclHelp},
     {.row = {.name = "acl|list",
              .arity = 2,
@@ -313,7 +333,8 @@ constexpr SessionCommand kAclCommands[] = {
              .since = "6.0.0",
              .group = "server",
              .complexity = "O(N) for N users"},
-     .run = AclList},
+     .run = AclList,
+     .audit = AuditAsRead},
     {.row = {.name = "acl|load",
              .arity = 2,
              .flags = kAdmin,
@@ -340,7 +361,8 @@ constexpr SessionCommand kAclCommands[] = {
              .complexity = "O(N) for N rules",
              .arguments = "username [rule]...",
              .tips = "request_policy:all_nodes response_policy:all_succeeded"},
-     .run = SetUser},
+     .run = SetUser,
+     .audit = AuditSetUser},
     {.row = {.name = "acl|users",
              .arity = 2,
              .flags = kAdmin,
@@ -348,7 +370,8 @@ constexpr SessionCommand kAclCommands[] = {
              .since = "6.0.0",
              .group = "server",
              .complexity = "O(N) for N users"},
-     .run = Users},
+     .run = Users,
+     .audit = AuditAsRead},
     {.row = {.name = "acl|whoami",
              .arity = 2,
              .flags = kAclAnyTime,

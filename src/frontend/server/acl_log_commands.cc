@@ -72,6 +72,11 @@ void Log(Session& session, Args args, ReplyWriter& reply, uint64_t now_ms) {
   for (const AclLogEntry& entry : entries) WriteLogEntry(entry, reply, now_ms);
 }
 
+AuditedCall AuditAclLog(const CommandTable& commands, Args words) {
+  const bool resets = !words.empty() && SameWord(words[0], "reset");
+  return resets ? AuditAsChange(commands, words) : AuditAsRead(commands, words);
+}
+
 constexpr SessionCommand kAclLogCommands[] = {
     {.row = {.name = "acl|log",
              .arity = -2,
@@ -81,7 +86,8 @@ constexpr SessionCommand kAclLogCommands[] = {
              .group = "server",
              .complexity = "O(N) for N returned entries",
              .arguments = "[operation=count:integer|RESET]"},
-     .run = Log},
+     .run = Log,
+     .audit = AuditAclLog},
 };
 
 }  // namespace

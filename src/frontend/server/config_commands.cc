@@ -4,12 +4,14 @@
 
 #include "clients/session_errors.h"
 #include "command/handler_tools.h"
+#include "config/options.h"
 #include "request/error_reply.h"
 #include "resp/errors.h"
 #include "server/command_families.h"
 #include "server/help.h"
 #include "session/server.h"
 #include "session/session.h"
+#include "stats/command_log.h"
 
 namespace kindred {
 namespace {
@@ -87,6 +89,16 @@ const CommandRow* AtNode(Session&, Args args) {
   return nullptr;
 }
 
+// The names of the options, without their values.
+AuditedCall AuditConfigSet(const CommandTable&, Args words) {
+  AuditedCall call;
+  for (size_t i = 0; i < words.size(); i += 2) {
+    const OptionRow* option = FindOption(words[i]);
+    call.Show(option != nullptr ? option->name : kRedacted);
+  }
+  return call;
+}
+
 constexpr std::string_view kConfigHelp[] = {
     "GET <pattern>",
     "    Reads the settings whose names fit glob patterns.",
@@ -120,7 +132,8 @@ constexpr SessionCommand kConfigCommands[] = {
              .group = "server",
              .complexity = "O(N) for N options",
              .arguments = "parameter..."},
-     .run = ConfigGet},
+     .run = ConfigGet,
+     .audit = AuditAsRead},
     {.row = {.name = "config|set",
              .arity = -4,
              .flags = kAdminAnyTime,
@@ -131,7 +144,8 @@ constexpr SessionCommand kConfigCommands[] = {
              .arguments = "data={parameter value}...",
              .tips = "request_policy:all_nodes response_policy:all_succeeded"},
      .run = ConfigSet,
-     .at_node = AtNode},
+     .at_node = AtNode,
+     .audit = AuditConfigSet},
     {.row = {.name = "config|resetstat",
              .arity = 2,
              .flags = kAdminAnyTime,

@@ -167,6 +167,18 @@ constexpr CommandRow Changes(CommandRow row, std::string_view arguments, std::st
   return row;
 }
 
+// Of the code only the line that names the library.
+AuditedCall AuditFunctionLoad(const CommandTable&, Args words) {
+  AuditedCall call;
+  if (SameWord(words.front(), "replace")) call.Show(words.front());
+  if (words.back().starts_with("#!")) call.Show(words.back().substr(0, words.back().find('\n')));
+  return call;
+}
+
+AuditedCall AuditFunctionRestore(const CommandTable& commands, Args words) {
+  return AuditAsChange(commands, words.subspan(1));
+}
+
 constexpr std::string_view kAtAll = "request_policy:all_shards response_policy:all_succeeded";
 
 constexpr SessionCommand kFunctionCommands[] = {
@@ -190,7 +202,8 @@ constexpr SessionCommand kFunctionCommands[] = {
          "[flush-type=ASYNC|SYNC]", kAtAll, CheckFunctionFlush)},
     {.row = Changes(FunctionRow("function|kill", 2, kFlagAllowBusy,
                                 "Stops a long-running FCALL and drops its writes.", "O(1)"),
-                    "", "request_policy:all_shards response_policy:one_succeeded")},
+                    "", "request_policy:all_shards response_policy:one_succeeded"),
+     .audit = AuditAsChange},
     {.row =
          [] {
            CommandRow row =
@@ -206,11 +219,13 @@ constexpr SessionCommand kFunctionCommands[] = {
     {.row = Changes(FunctionRow("function|load", -3, kFlagWrite | kFlagDenyOom,
                                 "Installs Lua source code as a library on all nodes.",
                                 "O(N) for N bytes of source code"),
-                    "[REPLACE] function-code:string", kAtAll, CheckLoad)},
+                    "[REPLACE] function-code:string", kAtAll, CheckLoad),
+     .audit = AuditFunctionLoad},
     {.row = Changes(FunctionRow("function|restore", -3, kFlagWrite | kFlagDenyOom,
                                 "Installs the libraries that FUNCTION DUMP has encoded.",
                                 "O(N) for a payload of N bytes"),
-                    "serialized-value:string [policy=FLUSH|APPEND|REPLACE]", kAtAll, CheckRestore)},
+                    "serialized-value:string [policy=FLUSH|APPEND|REPLACE]", kAtAll, CheckRestore),
+     .audit = AuditFunctionRestore},
     {.row =
          [] {
            CommandRow row = FunctionRow(

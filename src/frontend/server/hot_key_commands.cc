@@ -29,7 +29,8 @@ constexpr SessionCommand kHotKeyCommands[] = {
              .complexity = "O(1)",
              .arguments = "[count:integer]",
              .tips = "nondeterministic_output"},
-     .run = Hot},
+     .run = Hot,
+     .audit = AuditAsRead},
 };
 
 }  // namespace

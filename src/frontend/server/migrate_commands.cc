@@ -75,6 +75,11 @@ void Migrate(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   session.ReplyFrom(pipe);
 }
 
+// The host, the port, the key and the database. Passwords come behind them.
+AuditedCall AuditMigrate(const CommandTable& commands, Args words) {
+  return AuditAsChange(commands, words.first(4));
+}
+
 constexpr SessionCommand kMigrateCommands[] = {
     {.row = {.name = "migrate",
              .arity = -6,
@@ -93,7 +98,8 @@ constexpr SessionCommand kMigrateCommands[] = {
                  "[KEYS key]...",
              .tips = "nondeterministic_output"},
      .run = Migrate,
-     .after_all = true},
+     .after_all = true,
+     .audit = AuditMigrate},
 };
 
 }  // namespace

@@ -76,7 +76,8 @@ constexpr SessionCommand kObjectCommands[] = {
              .group = "hyperloglog",
              .complexity = "O(1)",
              .is_internal = true},
-     .run = Pfselftest},
+     .run = Pfselftest,
+     .audit = AuditAsRead},
 };
 
 }  // namespace

@@ -89,6 +89,10 @@ const CommandRow* ForceAtNode(Session&, Args args) {
   return args.size() > 2 && SameWord(args[2], "force") ? &kForceRow : nullptr;
 }
 
+AuditedCall AuditRecover(const CommandTable& commands, Args words) {
+  return words.empty() ? AuditAsRead(commands, words) : AuditAsChange(commands, words);
+}
+
 constexpr SessionCommand kRecoveryCommands[] = {
     {.row = {.name = "kindred|recover",
              .arity = -2,
@@ -101,7 +105,8 @@ constexpr SessionCommand kRecoveryCommands[] = {
              .arguments = "[action=FORCE|KEEP-OLD] [node]...",
              .tips = "nondeterministic_output"},
      .run = Recover,
-     .at_node = ForceAtNode},
+     .at_node = ForceAtNode,
+     .audit = AuditRecover},
 };
 
 }  // namespace

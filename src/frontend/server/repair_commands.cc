@@ -51,6 +51,11 @@ void Repair(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   }
 }
 
+AuditedCall AuditRepair(const CommandTable& commands, Args words) {
+  const bool asks = !words.empty() && SameWord(words[0], "status");
+  return asks ? AuditAsRead(commands, words) : AuditAsChange(commands, words);
+}
+
 constexpr std::string_view kRepairHelp[] = {
     "REPAIR [STATUS|DEEP]",
     "    Compare this node's data with the other replicas, and repair differences.",
@@ -112,7 +117,8 @@ constexpr SessionCommand kRepairCommands[] = {
              .group = "server",
              .complexity = "O(1); the repair then reads the ranges in which replicas differ",
              .arguments = "[mode=STATUS|DEEP]"},
-     .run = Repair},
+     .run = Repair,
+     .audit = AuditRepair},
     {.row = HelpRow("kindred|help", "0.1.0", "server"), .run = RepairHelp},
 };
 

@@ -68,7 +68,8 @@ constexpr SessionCommand kReportCommands[] = {
              .arguments = "topic=LOAD|SLOWLOG|HOT|INDEXES count:integer",
              .tips = "nondeterministic_output"},
      .run = RefuseReport,
-     .at_node = ReportAtNode},
+     .at_node = ReportAtNode,
+     .audit = AuditAsRead},
 };
 
 }  // namespace

@@ -120,6 +120,13 @@ void SnapshotAtSession(Session& session, Args args, ReplyWriter& reply, uint64_t
   reply.Simple("OK");
 }
 
+// A backup is recorded by its beginning and its end. Its pages are counted.
+AuditedCall AuditSnapshot(const CommandTable& commands, Args words) {
+  const bool is_step = SameWord(words[0], "begin") || SameWord(words[0], "done") ||
+                       SameWord(words[0], "restored") || SameWord(words[0], "tried");
+  return is_step ? AuditAsChange(commands, words) : AuditAsRead(commands, words.first(1));
+}
+
 constexpr SessionCommand kSnapshotCommands[] = {
     {.row = {.name = "replconf",
              .arity = -1,
@@ -129,7 +136,8 @@ constexpr SessionCommand kSnapshotCommands[] = {
              .group = "server",
              .complexity = "O(1)",
              .is_internal = true},
-     .run = ReplConf},
+     .run = ReplConf,
+     .audit = AuditAsRead},
     {.row = {.name = "sync",
              .arity = 1,
              .flags = kFlagNoAsyncLoading | kFlagAdmin | kFlagNoScript | kFlagNoMulti,
@@ -154,7 +162,8 @@ constexpr SessionCommand kSnapshotCommands[] = {
                           "[unix-time:integer] [checksum] [tried:integer]",
              .tips = "nondeterministic_output"},
      .run = SnapshotAtSession,
-     .at_node = SnapshotAtNode},
+     .at_node = SnapshotAtNode,
+     .audit = AuditSnapshot},
 };
 
 }  // namespace

@@ -91,6 +91,12 @@ void KindredExpiry(Session& session, Args args, ReplyWriter& reply, uint64_t now
   session.ChangeRoster(SuspendingExpiry(args[3], until_ms));
 }
 
+// An import renews its suspension all the time, so that is only counted.
+AuditedCall AuditExpiry(const CommandTable& commands, Args words) {
+  const bool is_counted = words.empty() || SameWord(words[0], "renew");
+  return is_counted ? AuditAsRead(commands, words) : AuditAsChange(commands, words);
+}
+
 constexpr SessionCommand kSuspensionCommands[] = {
     {.row = {.name = "kindred|expiry",
              .arity = -2,
@@ -102,7 +108,8 @@ constexpr SessionCommand kSuspensionCommands[] = {
              .complexity = "O(1)",
              .arguments = "[action=SUSPEND|RENEW|RESUME] [name] [milliseconds:integer]",
              .tips = "nondeterministic_output"},
-     .run = KindredExpiry},
+     .run = KindredExpiry,
+     .audit = AuditExpiry},
 };
 
 }  // namespace

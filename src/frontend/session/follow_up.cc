@@ -76,6 +76,14 @@ void FollowUp::LogDenials(const ScriptTrace& trace, const Client& client, uint64
                        .client = server_.clients().Line(client, now_ms),
                        .count = denial.count},
                       now_ms);
+    const bool is_command = static_cast<AclReason>(denial.reason) == AclReason::kCommand;
+    const CommandRow* row = is_command ? server_.commands().FindFullName(denial.object) : nullptr;
+    if (row == nullptr || server_.AuditOf(*row) == nullptr) continue;
+    AuditRecord record = server_.AuditRecordOf(client, row->name);
+    record.user = user_;
+    record.within = "script";
+    record.End("-NOPERM");
+    server_.audit_log().Add(record);
   }
 }
 

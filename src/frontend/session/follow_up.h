@@ -1,6 +1,7 @@
 // What has to happen when a command has run, before its client is answered: MONITOR shows the
 // commands of its script, CLIENT TRACKING remembers the keys that it has turned out to read, ACL
-// LOG gets what its script was denied, and the clients that it has unblocked are served.
+// LOG and the audit log get what its script was denied, and the clients that it has unblocked are
+// served.
 //
 // Owned by a session. While nobody monitors, tracks or is blocked, only the scripts of restricted
 // users have one.

@@ -247,13 +247,19 @@ Server::Server(const SessionFamilies& families, const Config& config, Shared& sh
       acl_sources_(
           acl_, shared.store(), user_lines_,
           user_lines_.any() ? identity_.config_file + " (lines `user`)" : config.acl_file()),
+      audit_log_([&host, is_on = config.GetBool("audit-log")](const AuditRecord& record) {
+        if (is_on) host.Audit(record);
+      }),
       command_statistics_(commands_),
       config_(config),
       kept_events_(shared.store(), config.GetText("notify-keyspace-events")),
       memory_limit_bytes_(host.Measure().memory_limit_bytes),
       startup_memory_bytes_(host.Measure().used_memory_bytes) {
   for (std::span<const SessionCommand> family : families) {
-    for (const SessionCommand& command : family) session_commands_[&command.row] = &command;
+    for (const SessionCommand& command : family) {
+      CHECK(command.audit == nullptr || MayBeAudited(command.row));
+      session_commands_[&command.row] = &command;
+    }
   }
   CHECK(with_row_ != nullptr);
   CHECK(config_.Set("notify-keyspace-events", kept_events_.value()).ok());
@@ -488,6 +494,26 @@ void Server::LogDenied(AclLogEntry denial, uint64_t now_ms) {
   acl_.log().Add(std::move(denial), now_ms, acl_log_entries_max());
 }
 
+AuditCall Server::AuditOf(const CommandRow& row) const {
+  if (!MayBeAudited(row)) return nullptr;
+  const SessionCommand* command = SessionCommandOf(&row);
+  if (command != nullptr && command->audit != nullptr) return command->audit;
+  return (AclCategoriesOf(row) & (kAclAdmin | kAclWrite)) != 0 ? AuditAsChange : nullptr;
+}
+
+AuditRecord Server::AuditRecordOf(const Client& client, std::string_view command) {
+  constexpr size_t kNameBytesMax = 128;
+  const ClientWords words = clients_.WordsOf(client);
+  AuditRecord record{.command = std::string(command),
+                     .user = Shortened(words.user, kNameBytesMax),
+                     .client = client.address,
+                     .client_name = Shortened(words.name, kNameBytesMax),
+                     .via = ModeOf(client.face),
+                     .db = client.db};
+  std::ranges::replace(record.command, '|', ' ');
+  return record;
+}
+
 // Disconnects clients that have lost the permission for one of their subscriptions.
 void Server::EndDeniedSubscriptions(const AclUsers& users) {
   subscribers_.Disconnect([&](const Client& client, ChannelKind kind, std::string_view name) {
@@ -545,6 +571,7 @@ void Server::OnSecond(uint64_t now_ms) {
   waiters_.OnSecond();
   tracking_.OnSecond();
   statistics_.OnSecond(now_ms);
+  audit_log_.OnSecond(now_ms);
   slot_maps_.Update(*shared_.cluster().view());  // Clients may read it at other nodes.
   const bool was_filling = Load(filling_since_ms_) != 0, is_filling = IsFilling(shared_);
   if (is_filling != was_filling) filling_since_ms_ = is_filling ? now_ms : 0;

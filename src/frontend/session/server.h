@@ -20,6 +20,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "acl/acl.h"
 #include "acl/acl_sources.h"
+#include "acl/audit_log.h"
 #include "base/mutex.h"
 #include "clients/clients.h"
 #include "clients/monitors.h"
@@ -91,6 +92,10 @@ class Server {
   ChannelDirectory::Counts SubscribersToldOn(Face face) const;
   Acl& acl() { return acl_; }
   void LogDenied(AclLogEntry denial, uint64_t now_ms);  // For ACL LOG and INFO.
+  AuditLog& audit_log() { return audit_log_; }
+  AuditCall AuditOf(const CommandRow& row) const;  // Null: it is not administrative.
+  // `command` is the name of a row.
+  AuditRecord AuditRecordOf(const Client& client, std::string_view command);
   AclSources& acl_sources() { return acl_sources_; }
   Statistics& statistics() { return statistics_; }
   CommandStatistics& command_statistics() { return command_statistics_; }
@@ -238,6 +243,7 @@ class Server {
   Acl acl_;
   UserLines user_lines_;
   AclSources acl_sources_;
+  AuditLog audit_log_;
   Statistics statistics_;
   CommandStatistics command_statistics_;
   ErrorStatistics errors_;

@@ -63,6 +63,7 @@ Session::Session(Server& server, Node& node, Face face, Peername names, uint64_t
 }
 
 Session::~Session() {
+  for (const auto& [request, record] : audited_) server_.audit_log().Add(record);
   if (has_oversized_command_) statistics_.Add(Counter::kOverInputLimit);
   if (client_.is_over_output_limit) statistics_.Add(Counter::kOverOutputLimit);
   LeaveRoles();

@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "acl/audit_log.h"
 #include "base/byte_pipe.h"
 #include "clients/admission.h"
 #include "clients/clients.h"
@@ -234,6 +235,9 @@ class Session final : private Pipeline::Owner {
   // Stands for a request that time answers: the end of a sleep. Requests have smaller numbers.
   static constexpr uint64_t kSleepRequest = UINT64_MAX;
 
+  // Stands for the command that runs, or the step of EXEC, among those that are audited.
+  static constexpr uint64_t kAuditedNow = 0;
+
   // Stands for all tries of a blocking command.
   static constexpr uint64_t kBlockedRequest = UINT64_MAX - 1;
 
@@ -368,6 +372,15 @@ class Session final : private Pipeline::Owner {
   void NoteTransaction();
   bool in_transaction() const { return client_.queued.load(std::memory_order_relaxed) >= 0; }
 
+  // The audit log (session_access.cc). A record is begun before its command has any effect, and
+  // written with the reply, or else when the session ends.
+  AuditRecord AuditRecordOf(std::string_view command);
+  // Nothing: it is not administrative. Without `args` the record shows none.
+  std::optional<AuditRecord> AuditRecordOf(const CommandRow& row, Args args);
+  void BeginAudit(const CommandRow& row, Args args);
+  void EndAudit(uint64_t request, std::string_view reply);
+  void AuditRefusal(const CommandRow& row, std::string_view reply);
+
   // The user whose permissions a script has; empty: all.
   std::string_view ScriptUser() override {
     return user_.MayDoAnything() ? std::string_view() : Acl::NameInRequests(user_.user());
@@ -375,6 +388,7 @@ class Session final : private Pipeline::Owner {
   // By which a script has this session answer INFO and its like (session_script.cc).
   std::shared_ptr<const ScriptCaller> AsScriptCaller();
   void RunForScript(Args args, ReplyWriter& reply, uint64_t now_ms);
+  void AuditScript(const CommandRow& row, Args args, uint8_t db, std::string_view reply);
   bool IsPaused(const CommandRow& row, Args args, uint64_t now_ms);
   bool is_paused() const { return client_.blocked.load(std::memory_order_relaxed); }
   void BeginCommand(const CommandRow& row, Args args);
@@ -414,7 +428,8 @@ class Session final : private Pipeline::Owner {
   AclLogEntry Denial(AclLogEntry entry, uint64_t now_ms) const;  // With its context and client.
   void LogDenials(uint64_t now_ms);                              // those of the transaction
   void Answered(std::string_view reply, uint64_t after, const Failure& failure = {});
-  // The same for the pending request `id`.
+  // The command that has begun is answered later, as the request `id`.
+  void AnswerLater(uint64_t id, uint64_t after = 0);
   void AnsweredLater(uint64_t id, std::string_view reply, uint64_t after, const Failure& failure);
   void CountReply(std::string_view reply);
   // The limits of a reply that is being built (session_reply_limit.cc).
@@ -477,6 +492,7 @@ class Session final : private Pipeline::Owner {
   uint64_t asks_until_ms_ = 0;  // 0: the next command has not been put off.
 
   absl::flat_hash_map<uint64_t, std::unique_ptr<FollowUp>> follow_ups_;  // By request.
+  absl::flat_hash_map<uint64_t, AuditRecord> audited_;  // Not answered yet; by request.
   uint64_t last_waiter_ = 0;   // The last that was blocked when the current pipeline began.
   size_t pipeline_bytes_ = 0;  // What is left of that pipeline.
 

@@ -1,8 +1,9 @@
-// What a session's user may do, and who he is.
+// What a session's user may do, who he is, and what the audit log records of him.
 #include <optional>
 #include <string>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "acl/acl_check.h"
 #include "clients/session_errors.h"
 #include "resp/errors.h"
@@ -102,6 +103,11 @@ bool Session::LogIn(std::string_view name, std::string_view password, std::strin
     entry.object = command;
     entry.user = name;
     server_.LogDenied(Denial(std::move(entry), now_ms), now_ms);
+    AuditRecord record = AuditRecordOf(absl::AsciiStrToLower(std::string(command)));
+    // What names no user may be a password in the wrong place.
+    record.user = server_.acl().Now().users->Find(name) != nullptr ? name : "";
+    record.End("-WRONGPASS");
+    server_.audit_log().Add(record);
     return false;
   }
   server_.clients().ChangeWords(client_, [name](ClientWords& words) { words.user = name; });
@@ -117,6 +123,41 @@ AclLogEntry Session::Denial(AclLogEntry entry, uint64_t now_ms) const {
 void Session::LogDenials(uint64_t now_ms) {
   for (AclLogEntry& denial : transaction_->denials) server_.LogDenied(std::move(denial), now_ms);
   transaction_->denials.clear();
+}
+
+AuditRecord Session::AuditRecordOf(std::string_view command) {
+  AuditRecord record = server_.AuditRecordOf(client_, command);
+  if (user_.login_needed()) record.user.clear();
+  if (has_gateway_) record.via = "http";
+  if (in_transaction()) record.within = "multi";
+  return record;
+}
+
+std::optional<AuditRecord> Session::AuditRecordOf(const CommandRow& row, Args args) {
+  const AuditCall audit = server_.AuditOf(row);
+  if (audit == nullptr || client_.is_internal) return std::nullopt;
+  AuditRecord record = AuditRecordOf(row.name);
+  if (args.empty()) return record;
+  AuditedCall call = audit(server_.commands(), args.subspan(row.IsSubcommand() ? 2 : 1));
+  record.args = std::move(call.args);
+  record.only_reads = call.only_reads;
+  return record;
+}
+
+void Session::BeginAudit(const CommandRow& row, Args args) {
+  if (auto record = AuditRecordOf(row, args)) audited_[kAuditedNow] = *std::move(record);
+}
+
+void Session::EndAudit(uint64_t request, std::string_view reply) {
+  if (const auto begun = audited_.extract(request)) {
+    begun.mapped().End(reply);
+    server_.audit_log().Add(begun.mapped());
+  }
+}
+
+void Session::AuditRefusal(const CommandRow& row, std::string_view reply) {
+  BeginAudit(row, {});
+  EndAudit(kAuditedNow, reply);
 }
 
 Submitted Session::SubmitRosterChange(RosterChange change, std::string* reply, uint64_t now_ms) {

@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "acl/audit_log.h"
 #include "command/row.h"
 #include "message/outbox.h"
 #include "session/member_questions.h"
@@ -43,6 +44,9 @@ struct SessionCommand {
   // Sees the answers before `run`, and may add this node's. False: it is too early, and all is
   // repeated with the next tick, for up to request-timeout-ms.
   bool (*settles)(Session& session, Args args, MemberAnswers& answers) = nullptr;
+  // What the audit log shows of it (acl/audit_log.h). Null: if it is in @admin or writes, it is
+  // recorded by AuditAsChange, and otherwise not at all.
+  AuditCall audit = nullptr;
 };
 
 using SessionFamilies = std::vector<std::span<const SessionCommand>>;

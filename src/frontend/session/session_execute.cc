@@ -168,6 +168,7 @@ Session::Ran Session::ExecuteHere(const CommandRow& row, Args args, uint64_t now
   if (!command->may_overtake && HasToWait(command->after_all ? Awaits::kEnds : Awaits::kStarts))
     return Ran::kWaits;
   if (command->run == nullptr) return BeginSteps(command->row, args, now_ms);
+  if (command->question != nullptr) BeginAudit(command->row, args);  // The members act on it.
   if (AsksMembers(*command, args, now_ms)) return AwaitMembers();
   BeginUntold(command->row, args);
   reply_after_ = 0;
@@ -178,16 +179,14 @@ Session::Ran Session::ExecuteHere(const CommandRow& row, Args args, uint64_t now
   reply.Finish();
   Tell(command->row, args, db_);  // with the database that SELECT or RESET has chosen
   if (sleeps_until_ms_ != 0) {
-    timer_.Pending(kSleepRequest);
-    chain_.Pending(kSleepRequest);
+    AnswerLater(kSleepRequest);
     return Ran::kYes;
   }
   if (at_node_ != nullptr) {
     const Submitted submitted = std::exchange(at_node_, nullptr)(out, now_ms);
     reply_after_ = submitted.after;
     if (!submitted.done) {
-      timer_.Pending(submitted.id);
-      chain_.Pending(submitted.id);
+      AnswerLater(submitted.id);
       pipeline_.AddStarted(submitted.id, {});
       new_requests_.push_back(submitted.id);
       waits_for_ = submitted.id;
@@ -252,8 +251,7 @@ void Session::AnswerWhenHeard(size_t before, std::string* out, uint64_t now_ms) 
     Answered(reply, reply_after_);
   } else {
     out->resize(before);
-    timer_.Pending(request);
-    chain_.Pending(request, reply_after_);
+    AnswerLater(request, reply_after_);
     pipeline_.AddStarted(request, {});
     new_requests_.push_back(request);
     if (tracking_.on) waits_for_ = request;  // Until then a read would not be invalidated.
@@ -388,6 +386,7 @@ void Session::BeginUntold(const CommandRow& row, Args args) {
   client_.command.store(&row, std::memory_order_relaxed);
   CountCommand(row, args, db_);
   timer_.Begin(row, args);
+  if (MayBeAudited(row)) BeginAudit(row, args);
 }
 
 void Session::ChargeWrite(Args args) {
@@ -435,6 +434,7 @@ bool Session::IsPaused(const CommandRow& row, Args args, uint64_t now_ms) {
 
 Session::Ran Session::Reject(const CommandRow& row, Args args, std::string_view error) {
   server_.command_statistics().OfLoop(node_.loop()).Of(row).AddRejected(error);
+  if (MayBeAudited(row)) AuditRefusal(row, "-" + std::string(error));
   if (row.name != "exec") return Refuse(error);
   // Of EXEC, MONITOR tells even so: it ends the transaction.
   Tell(row, args, db_);
@@ -471,13 +471,22 @@ void Session::Answered(std::string_view reply, uint64_t after, const Failure& fa
   CountReply(reply);
   if (failure.is_unknown()) statistics_.Add(Counter::kUnknownOutcomes);
   timer_.Answered(reply, after);
+  if (!audited_.empty()) EndAudit(kAuditedNow, reply);
   const size_t before = chain_.bytes();
   chain_.Written(after, failure);
   CloseIfDropped(chain_.bytes() > before);
 }
 
+void Session::AnswerLater(uint64_t id, uint64_t after) {
+  timer_.Pending(id);
+  chain_.Pending(id, after);
+  if (audited_.empty()) return;
+  if (const auto begun = audited_.extract(kAuditedNow)) audited_[id] = std::move(begun.mapped());
+}
+
 void Session::AnsweredLater(uint64_t id, std::string_view reply, uint64_t after,
                             const Failure& failure) {
+  if (!audited_.empty()) EndAudit(id, reply);
   const size_t before = chain_.bytes();
   if (!chain_.OnReply(id, after, reply, failure)) return;
   CountReply(reply);

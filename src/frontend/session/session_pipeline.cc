@@ -72,8 +72,7 @@ bool Session::HasToWait(Awaits what) {
 
 // The command that has begun is answered later, by OnAnswered.
 void Session::Pend(uint64_t id, const Admission::Ticket& ticket, uint64_t now_ms) {
-  timer_.Pending(id);
-  chain_.Pending(id);
+  AnswerLater(id);
   if (admission_ != nullptr) admission_->Begin(id, ticket, now_ms);
 }
 

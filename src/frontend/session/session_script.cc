@@ -1,6 +1,9 @@
 // How a session answers the commands of the server that its scripts call (coordinator/query_run.h).
 #include <memory>
+#include <optional>
+#include <string>
 
+#include "base/number.h"
 #include "clients/session_errors.h"
 #include "resp/errors.h"
 #include "session/server.h"
@@ -13,10 +16,22 @@ std::shared_ptr<const ScriptCaller> Session::AsScriptCaller() {
     script_caller_ = std::make_shared<ScriptCaller>();
     script_caller_->cluster_face = face() == Face::kCluster;
     script_caller_->run = [this](Args args, ReplyWriter& reply, uint64_t now_ms) {
-      RunForScript(args, reply, now_ms);
+      if (args[0] != "_audit") return RunForScript(args, reply, now_ms);
+      // See ScriptRun::RunKeyless.
+      const CommandRow& row = *server_.commands().Find(args[2]);
+      AuditScript(row, args.subspan(2), static_cast<uint8_t>(ParseInt64(args[1]).value_or(0)), {});
     };
   }
   return script_caller_;
+}
+
+void Session::AuditScript(const CommandRow& row, Args args, uint8_t db, std::string_view reply) {
+  std::optional<AuditRecord> record = AuditRecordOf(row, args);
+  if (!record.has_value()) return;
+  record->within = "script";
+  record->db = db;
+  record->End(reply);
+  server_.audit_log().Add(*record);
 }
 
 // The script has checked the command's arity and flags, and the user's permissions.
@@ -35,7 +50,9 @@ void Session::RunForScript(Args args, ReplyWriter& reply, uint64_t now_ms) {
   if (row->name == "asking" || row->name == "readonly" || row->name == "readwrite") {
     return reply.Simple("OK");
   }
+  const size_t before = reply.out()->size();
   command->run(*this, args, reply, now_ms);
+  AuditScript(*row, args, db_, std::string_view(*reply.out()).substr(before));
 }
 
 }  // namespace kindred

@@ -165,11 +165,14 @@ void Session::RunSteps(uint64_t now_ms) {
     if (is_one) LogDenials(now_ms);  // The watches have been looked at, and held.
     if (is_one && IsDeniedAtExec(user_, step.index, db_, now_ms)) {
       member_answers_.reset();
+      audited_.erase(kAuditedNow);  // It was begun if the members have been asked.
       ++transaction.done;
       continue;
     }
     // A SELECT that was denied has not changed it.
     if (is_one) transaction.queue[step.index].db = db_;
+    if (is_one)
+      BeginAudit(*transaction.queue[step.index].called, transaction.queue[step.index].args.args());
     transaction.begun_ns = server_.host().SteadyNs();
     if (step.what == Transaction::Step::What::kSession) {
       const Transaction::Queued& queued = transaction.queue[step.index];
@@ -281,6 +284,7 @@ void Session::CountStep(Transaction& transaction, uint64_t after) {
       return;
     case Transaction::Step::What::kCommand:
     case Transaction::Step::What::kSession:
+      EndAudit(kAuditedNow, transaction.queue[step.index].reply);
       return count(transaction.queue[step.index]);
   }
 }
@@ -317,6 +321,7 @@ void Session::TellExec(const Transaction& transaction, uint64_t now_ms) {
     for (const Transaction::Queued& queued : transaction.queue) {
       if (queued.denied) {
         CountReply(queued.reply);
+        AuditRefusal(*queued.called, queued.reply);
       } else {
         Tell(*queued.called, queued.args.args(), queued.db);
         if (queued.follow_up != nullptr) queued.follow_up->Run(client_, now_ms);

@@ -26,7 +26,8 @@ def test_a_single_node_with_an_old_directory_waits_for_finalize(directory):
     server = give_released_data(Cluster(directory, 1)[0]).start().wait_ready()
     wait_until(lambda: "the upgrade is not finalized" in server.log_text())
     check_reports(server, 5)
-    assert tool("finalize", server) == tool("finalize", server)
+    assert "no node can go back" in tool("finalize", server)
+    assert "nothing was changed" in tool("finalize", server)
     server.kill()
     check_reports(server.start().wait_ready(), 7)
 

@@ -35,6 +35,28 @@ def test_all_take_the_same_connection_flags(_):
         assert CONNECTION_FLAGS <= set(re.findall(r"--[\w-]+", output_of(name, "--help"))), name
 
 
+def test_every_usage_error_exits_with_1(_):
+    for args in (("nosuch",), ("status",), ("status", "no:port"), ("status", "h:1", "--nosuch"),
+                 ("hot", "h:1", "--count", 0), ("hot", "h:1", "--count"), ("status", "h:1", "--insecure"),
+                 ("backup", "dir", "--list", "--verify"), ("backup", "dir"), ("server", "--nosuch")):
+        code, out, err = run_binary(*args)
+        assert code == 1 and not out and err.startswith("kindred: "), (args, code, out, err)
+
+
+def test_import_and_export_tell_how_a_server_and_its_password_are_named(directory):
+    node, other = start(directory, "a"), start(directory, "b")
+    with other.client() as client:
+        client("config", "set", "requirepass", "sesame")
+    url = f"redis://{at(other)}"
+    for args, advice in ((("import", at(other), at(node)), url),
+                         (("import", f":sesame@{at(other)}", at(node)), url),
+                         (("export", at(node), at(other)), url),
+                         (("import", url, at(node)), "KINDRED_SOURCE_AUTH"),
+                         (("export", at(node), url), "KINDRED_TARGET_AUTH")):
+        code, _, err = run_binary(*args)
+        assert code == 1 and advice in err and "sesame" not in err, (args, err)
+
+
 def test_status_names_a_missing_permission_and_reports_no_outage(directory):
     server = start(directory, "a")
     with server.client() as client:

@@ -14,6 +14,30 @@ from snapshots import (LIBRARY, address, cluster_in, digest, fails, fill_all_typ
                        succeeds, write_all)
 
 
+def test_backups_are_listed_without_reading_them(directory):
+    node, folder = cluster_in(directory, "a", 1)[0], pathlib.Path(directory, "backups")
+    fails("data directory of a node", "backup", address(node), node.directory)
+    assert not list(pathlib.Path(node.directory).glob("*.data"))
+    taken = [succeeds("backup", address(node), folder).splitlines()[-1] for _ in range(3)]
+    (folder / "000001.data").write_text("not read")
+    assert succeeds("backup", folder, "--list").splitlines() == taken
+    fails("only DIR", "backup", address(node), folder, "--list")
+    (folder / "000002.manifest").write_text("damaged")
+    assert "000002.manifest" in fails("1 of 3", "backup", folder, "--list")
+
+
+def test_a_restore_takes_the_keys_of_several_patterns(directory):
+    node, folder = cluster_in(directory, "a", 1)[0], f"{directory}/backups"
+    with node.client() as client:
+        client("mset", *"a 1 b 1 c 1 user:1 1 cart:1 1".split())
+        succeeds("backup", address(node), folder)
+        client("flushall")
+        assert "3 keys written" in succeeds("restore", "--match", "[ab]", folder, address(node),
+                                            "--match", "user:*", "--match", "a")
+        assert sorted(client("keys", "*")) == [b"a", b"b", b"user:1"]
+    fails("excludes", "restore", folder, address(node), "--match", "a", "--replace-users")
+
+
 def test_another_cluster_continues_a_series_only_after_a_restore_or_with_a_flag(directory):
     old, new = cluster_in(directory, "a", 1)[0], cluster_in(directory, "b", 2)
     folder = f"{directory}/backups"

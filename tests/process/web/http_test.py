@@ -312,9 +312,20 @@ def test_with_a_tls_port_it_speaks_tls(directory):
     assert request(node, "PUT", "/kv/k", "v", tls=authority.context()).status == 200
     stranger = authority.context(None)
     stranger.load_cert_chain(*Authority(directory, "other").sign("client"))
-    for tls in (None, stranger):
-        with contextlib.suppress(ssl.SSLError, ConnectionError, http.client.HTTPException):
-            raise AssertionError(f"answered: {request(node, 'GET', '/kv/k', tls=tls)}")
+    with contextlib.suppress(ssl.SSLError, ConnectionError, http.client.HTTPException):
+        raise AssertionError(f"answered: {request(node, 'GET', '/kv/k', tls=stranger)}")
+
+
+def test_with_a_tls_port_only_health_checks_are_answered_without_tls(directory):
+    authority, node = Authority(directory), node_in(directory)
+    node.start("--tls-port", str(node.port + TLS), *authority.options(),
+               "--tls-auth-clients", "no").wait_ready()
+    for check in ("live", "serving", "ready"):
+        assert request(node, "GET", f"/health/{check}").body == b"ok\n"
+    for method, path in (("PUT", "/kv/k"), ("GET", "/kv/k"), ("GET", "/metrics"), ("GET", "/")):
+        response = request(node, method, path)
+        assert response.status == 403 and b"use https://" in response.body, response
+    assert request(node, "GET", "/kv/k", tls=authority.context(None)).status == 404
 
 
 def test_without_a_client_certificate_only_health_checks_are_answered(directory):

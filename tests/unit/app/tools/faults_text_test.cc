@@ -49,7 +49,7 @@ TEST(NextStepText, NamesRecoverOnlyIfCancellingWouldNotDo) {
       .without_majority = 5, .blocked_by_move = 5, .nodes_down = 2, .is_moving = true};
   EXPECT_TRUE(names(facts, "kindred cancel") && !names(facts, "kindred recover"));
   facts.without_majority = 6;
-  EXPECT_TRUE(names(facts, "kindred recover"));
+  EXPECT_TRUE(names(facts, "kindred salvage") && names(facts, "kindred recover"));
   facts.is_recovering = true;
   EXPECT_FALSE(names(facts, "kindred cancel"));
 }
