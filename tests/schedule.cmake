@@ -39,7 +39,7 @@ set(KINDRED_LONG
   collection_keyspace:*do_not_hold_up*
   collection_writes:*held_up*
   collections:*one_node_with_tiny*,*three_nodes,*only_some_of*
-  console:*a_repair_shows*,*a_migration*,*a_joining_node*
+  console:*a_repair_shows*,*a_migration*,*a_joining_node*,*a_returning_node*,*a_frozen_node*,*a_password_that*,*as_it_is_now*
   convergence:*after_a_leave,*after_a_join,*primary_has_died,*catches_up*,*frequent_comparisons
   disasters:*two_restored*,*lacks_pages*,*false_alarm*,*on_request,*runbook*,*under_load*,*of_five*
   disk_faults:*each_second,*errors_stay,*interrupted,*quota,*all_but_the_log,*cannot_be_read*,*all_but_the_value_log,*new_segment,*without_syncs

@@ -1,11 +1,16 @@
 """The console of a node, open in headless Chromium."""
 
+import contextlib
 import json
 import os
 import shutil
+import threading
 
+import trio
 from selenium import webdriver
 from selenium.webdriver.chrome.service import Service
+from selenium.webdriver.common.keys import Keys
+from trio_websocket import open_websocket_url
 
 from kindred import wait_until
 
@@ -90,6 +95,56 @@ class Console:
     def type(self, selector, text):
         self.find(selector).clear()
         self.find(selector).send_keys(text)
+
+    def press(self, selector):
+        """With the keyboard."""
+        self.find(selector).send_keys(Keys.ENTER)
+
+    def has_focus(self, selector):
+        return self.evaluate("document.activeElement.matches(arguments[0])", selector)
+
+    def facts(self, selector):
+        """A list of terms, as a dictionary."""
+        texts = self.texts(f"{selector} :is(dt, dd)")
+        return dict(zip(texts[::2], texts[1::2]))
+
+    @contextlib.contextmanager
+    def answering_logins(self, answer):
+        """Reloads the page, and fills in each login dialog with `answer()`: the default user's
+        password, or None to cancel. WebDriver cannot see that dialog, so this uses DevTools."""
+        debugger = self.driver.capabilities["goog:chromeOptions"]["debuggerAddress"]
+        url = f"ws://127.0.0.1:{debugger.rpartition(':')[2]}/devtools/page/{self.driver.current_window_handle}"
+        has_begun, has_ended = threading.Event(), threading.Event()
+
+        async def serve():
+            async with open_websocket_url(url) as socket:
+                async def send(method, **params):
+                    await socket.send_message(json.dumps({"id": 1, "method": method, "params": params}))
+
+                await send("Fetch.enable", handleAuthRequests=True)
+                while not has_ended.is_set():
+                    event = {}
+                    with trio.move_on_after(0.2):
+                        event = json.loads(await socket.get_message())
+                        has_begun.set()
+                    if event.get("method") == "Fetch.requestPaused":
+                        await send("Fetch.continueRequest", requestId=event["params"]["requestId"])
+                    elif event.get("method") == "Fetch.authRequired":
+                        password = answer()
+                        response = ({"response": "CancelAuth"} if password is None else
+                                    {"response": "ProvideCredentials", "username": "default", "password": password})
+                        await send("Fetch.continueWithAuth", requestId=event["params"]["requestId"],
+                                   authChallengeResponse=response)
+
+        thread = threading.Thread(target=trio.run, args=(serve,))
+        thread.start()
+        try:
+            wait_until(has_begun.is_set, 20, "DevTools answers")
+            self.driver.refresh()
+            yield
+        finally:
+            has_ended.set()
+            thread.join()
 
     def lines(self, chart):
         """The values that a chart draws, by node; None is a gap."""

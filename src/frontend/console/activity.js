@@ -1,6 +1,6 @@
 // What is moving or healing, and what keeps it from doing so; and what is overloaded.
 
-import { cluster, isGivenUp, isOutdated, nodeById, numbered, ownInfo, redundancy } from "./cluster.js";
+import { cluster, isGivenUp, isOutdated, nodeById, numbered, ownInfo, redundancy, whyNotReady } from "./cluster.js";
 import { $, el, update } from "./dom.js";
 import { count, counted, duration, size } from "./text.js";
 
@@ -29,6 +29,12 @@ function* filling({ address, info }) {
 function* catchingUp({ address, info }) {
   yield* receiving(`${address} is receiving writes that it has missed`, "vnode",
                    [info.catch_up_vnodes, info.vnodes_held, info.catch_up_bytes, info.catch_up_sec].map(Number));
+}
+
+function* returning({ address, info }) {
+  if (info.catching_up !== "1") return;
+  yield { tone: "info", title: `${address} is catching up`,
+          text: "other replicas stay the primaries until it has compared its data and updated its search indexes" };
 }
 
 function* repairing(node) {
@@ -145,6 +151,7 @@ function* activities() {
     else if (node.repair.length > 0) yield* repairing(node);
     else if (Number(node.info.catch_up_vnodes) > 0) yield* catchingUp(node);
     else yield* comparing(node);
+    yield* returning(node);
     yield* migrating(node);
     yield* owed(node);
   }
@@ -158,7 +165,13 @@ function renderList(list, all, ifNone) {
 }
 
 export function renderActivity() {
-  renderList($("#activity"), [...activities()], { title: "Nothing to do", text: "No data is moving or waiting to be repaired" });
+  if (!cluster.isKnown) {
+    for (const list of [$("#activity"), $("#overload")]) renderList(list, [], { tone: "idle", title: "Unknown", text: "" });
+    return;
+  }
+  renderList($("#activity"), [...activities()], whyNotReady().size > 0
+    ? { tone: "info", title: "Not ready", text: "The reasons are at the top of the page" }
+    : { title: "Nothing to do", text: "No data is moving or waiting to be repaired" });
   renderList($("#overload"), cluster.nodes.filter((node) => node.info).flatMap((node) => [...overload(node)]),
              { title: "None", text: "No command is waiting or being retried" });
 }

@@ -1,7 +1,8 @@
 // The live charts: one line for each node. Chart is the global of Chart.js.
 
+import { segments } from "./address.js";
 import { cluster } from "./cluster.js";
-import { $, el, nodeLabel, onSegments, update } from "./dom.js";
+import { $, el, nodeLabel, update } from "./dom.js";
 import { clock, latency, rate, size } from "./text.js";
 
 const mean = (values) => values.reduce((a, b) => a + b) / values.length;
@@ -17,7 +18,8 @@ const CHARTS = [
   { field: "memory", title: "Memory", note: "resident", format: size, least: 4096, join: max },
 ];
 
-let windowMs = 60_000;
+const chosenSeconds = segments($("#window"), "seconds");
+let windowMs;
 
 Chart.defaults.font.family = getComputedStyle(document.body).fontFamily;
 Chart.defaults.font.size = 11;
@@ -76,6 +78,7 @@ const binaryStep = (datasets) =>
   2 ** Math.ceil(Math.log2(max([4096, ...datasets.map((set) => max(set.data.map((point) => point.y)))]) / 4));
 
 export function renderCharts() {
+  windowMs = chosenSeconds() * 1000;
   update($("#legend"), cluster.nodes.map(nodeLabel));
   const step = windowMs <= 300_000 ? 2000 : 4000;
   const end = Math.floor(cluster.updatedAt / step) * step;
@@ -91,8 +94,3 @@ export function renderCharts() {
     chart.update();
   }
 }
-
-onSegments($("#window"), (seconds) => {
-  windowMs = seconds * 1000;
-  renderCharts();
-});

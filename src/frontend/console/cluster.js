@@ -1,9 +1,10 @@
 // What the page knows of the cluster: its nodes with their recent load, and its ring.
 
-import { fields, request } from "./api.js";
+import { fields, pairs, request } from "./api.js";
 
 const COLORS = ["#3b6ff5", "#14b3a1", "#9a6bf2", "#f0a020", "#e266a8", "#38aee8", "#7fa82e", "#a9714b"];
 const HISTORY_S = 600;
+const NAMES_MAX = 5;
 
 export const cluster = {
   nodes: [], // sorted by address
@@ -11,9 +12,22 @@ export const cluster = {
   ring: { replicas: [], next: [] },
   epoch: null,
   updatedAt: 0,
+  isKnown: false, // The last refresh has succeeded.
 };
 
 export const nodeById = (id) => cluster.nodes.find((node) => node.id === id);
+
+export const ownNode = () => cluster.nodes.find((node) => node.self);
+
+export function addressOf(member) {
+  const host = member.host || location.hostname;
+  return `${/^[^[].*:/.test(host) ? `[${host}]` : host}:${member.port}`;
+}
+
+export function namesOf(members) {
+  const names = members.slice(0, NAMES_MAX).map(addressOf).join(", ");
+  return members.length > NAMES_MAX ? `${names} and ${members.length - NAMES_MAX} more` : names;
+}
 
 const parseInfo = (text) => Object.fromEntries([...text.matchAll(/^(\w+):(.*)$/gm)].map((m) => m.slice(1)));
 export const parseList = (text) => Object.fromEntries(text.split(",").map((part) => part.split("=")));
@@ -31,7 +45,7 @@ function addSamples(node, samples, now) {
   node.samples = node.samples.filter((sample) => sample.at > now - HISTORY_S * 1000);
 }
 
-export const ownInfo = () => cluster.nodes.find((node) => node.self)?.info ?? {};
+export const ownInfo = () => ownNode()?.info ?? {};
 
 // Its disk has gone back in time.
 export const isOutdated = (node) => node.info?.outdated === "1" || (ownInfo().outdated_nodes ?? "").includes(node.id);
@@ -43,20 +57,19 @@ function stateOf(node) {
   if (isOutdated(node)) return ["bad", "Outdated"];
   if (node.info?.clock === "off") return ["warn", "Clock off"];
   if (!node.up) return node.gossip?.state === "dead" ? ["bad", "Dead"] : ["warn", "Suspect"];
-  if (node.info?.aof_last_write_status === "err") return ["bad", "No writes"];
+  if (!node.info) return ["warn", "No report"];
+  if (node.info.aof_last_write_status === "err") return ["bad", "No writes"];
   if (node.leaving) return ["info", "Leaving"];
-  if (node.filling || node.info?.filling === "1") return ["info", "Filling"];
+  if (node.filling || node.info.filling === "1") return ["info", "Filling"];
+  if (node.info.catching_up === "1") return ["info", "Catching up"];
   if (node.isThrottled) return ["info", "Throttled"];
   return ["good", "Alive"];
 }
 
 // A node keeps its color and its samples from one refresh to the next.
 function takeMembers(members) {
-  cluster.members = members.map((member) => {
-    const host = member.host || location.hostname;
-    const address = `${/^[^[].*:/.test(host) ? `[${host}]` : host}:${member.port}`;
-    return Object.assign(nodeById(member.id) ?? { samples: [] }, member, { address });
-  });
+  cluster.members = members.map((member) =>
+    Object.assign(nodeById(member.id) ?? { samples: [] }, member, { address: addressOf(member) }));
   cluster.nodes = [...cluster.members].sort((a, b) => a.address.localeCompare(b.address, "en", { numeric: true }));
   cluster.nodes.forEach((node, i) => {
     const isFree = (color) => !cluster.nodes.some((other) => other.color === color);
@@ -68,7 +81,7 @@ export async function refreshCluster() {
   const missed = Math.min(HISTORY_S, Math.ceil((Date.now() - cluster.updatedAt) / 1000) + 1);
   const answer = await request(`/console/cluster?samples=${Math.max(1, missed)}&epoch=${cluster.epoch}`);
   const now = Date.now();
-  Object.assign(cluster, { epoch: answer.epoch, ring: answer.ring ?? cluster.ring, updatedAt: now });
+  Object.assign(cluster, { epoch: answer.epoch, ring: answer.ring ?? cluster.ring, updatedAt: now, isKnown: true });
   takeMembers(answer.members);
   const reports = fields(answer.reports);
   for (const node of cluster.nodes) {
@@ -77,6 +90,9 @@ export async function refreshCluster() {
     node.info = report && parseInfo(report.info);
     node.isThrottled = Number(node.info?.write_throttled_ms) > throttledMs;
     node.repair = report?.repair ?? [];
+    // A node of an earlier release reports neither of these.
+    node.notReady = report ? report["not-ready"] ?? [] : ["no report has come from this node"];
+    node.keys = new Map(pairs(report?.keys ?? []));
     addSamples(node, report?.samples ?? [], now);
     node.load = report && node.samples.at(-1);
   }
@@ -85,6 +101,40 @@ export async function refreshCluster() {
     node.gossip = gossip.find((each) => each.id === node.id);
     node.state = stateOf(node);
   }
+}
+
+// After a refresh has failed, only the members, the ring and the past samples still hold.
+export function forgetState(isOwnNodeSilent) {
+  cluster.isKnown = false;
+  for (const node of cluster.nodes) {
+    const isSilent = node.self && isOwnNodeSilent;
+    Object.assign(node, { info: undefined, load: undefined, keys: new Map(), up: node.up && !isSilent,
+                          state: isSilent ? ["bad", "No answer"] : ["idle", "Unknown"] });
+  }
+}
+
+// The reasons that /health/ready gives at any node, each with those nodes. That a node is down is
+// among the reasons of the others.
+export function whyNotReady() {
+  const reasons = new Map();
+  for (const node of cluster.nodes.filter((each) => each.up || each.info)) {
+    for (const reason of node.notReady) reasons.set(reason, [...reasons.get(reason) ?? [], node]);
+  }
+  return reasons;
+}
+
+// Each vnode is counted once, by a replica that has caught up if there is one.
+export function keyTotal() {
+  const total = { keys: 0, isExact: true, isComplete: true };
+  const hasAll = ({ info, state }) => info.catching_up !== "1" && info.filling !== "1" && state[0] !== "bad";
+  cluster.ring.replicas.forEach((replicas, vnode) => {
+    const counters = replicas.map((i) => cluster.members[i]).filter((node) => node.keys.has(vnode));
+    const counter = counters.find(hasAll);
+    total.keys += (counter ?? counters[0])?.keys.get(vnode) ?? 0;
+    total.isExact &&= counter !== undefined;
+    total.isComplete &&= counters.length > 0;
+  });
+  return total;
 }
 
 // How many vnodes lack a majority of their replicas, and how many others lack a copy.
@@ -96,6 +146,6 @@ export function redundancy() {
     else if (counting < replicas.length) result.short++;
   }
   // The ring does not show the majorities that a move needs.
-  if (cluster.ring.next.length > 0) result.unavailable = Number(ownInfo().vnodes_without_majority ?? 0);
+  if (cluster.isKnown && cluster.ring.next.length > 0) result.unavailable = Number(ownInfo().vnodes_without_majority ?? 0);
   return result;
 }

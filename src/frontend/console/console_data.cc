@@ -1,8 +1,12 @@
 #include "console/console_data.h"
 
+#include <algorithm>
+#include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "base/number.h"
 #include "base/utf8.h"
 #include "nlohmann/json.hpp"
 #include "session/server.h"
@@ -77,7 +81,8 @@ Json JsonOfRing(const Topology& topology) {
   return {{"replicas", std::move(replicas)}, {"next", std::move(next)}};
 }
 
-// `more` is added to {"reports"}. The reports of a large cluster take a while to convert.
+// `more` is added to {"reports", "members"}. The reports of a large cluster take a while to
+// convert.
 void RespondWithReports(HttpExchange& exchange, std::string topic, std::string count,
                         void (*more)(const ClusterView&, std::string_view epoch, Json*) = nullptr) {
   const auto respond = [more](HttpExchange& then, HttpExchange::Replies replies) {
@@ -87,7 +92,7 @@ void RespondWithReports(HttpExchange& exchange, std::string topic, std::string c
     then.RespondFromWorker([more, reports = std::move(replies[0]),
                             view = then.session().server().shared().cluster().view(),
                             epoch = std::string(then.request().Query("epoch").value_or(""))] {
-      Json json = {{"reports", JsonOfReply(reports)}};
+      Json json = {{"reports", JsonOfReply(reports)}, {"members", JsonOfMembers(*view)}};
       if (more != nullptr) more(*view, epoch, &json);
       return ConsoleResponse(json);
     });
@@ -97,7 +102,6 @@ void RespondWithReports(HttpExchange& exchange, std::string topic, std::string c
 
 void AddTopology(const ClusterView& view, std::string_view known_epoch, Json* json) {
   (*json)["epoch"] = view.epoch();
-  (*json)["members"] = JsonOfMembers(view);
   if (known_epoch != std::to_string(view.epoch())) (*json)["ring"] = JsonOfRing(view.topology());
 }
 
@@ -147,6 +151,64 @@ void OnKeyRead(HttpExchange& exchange, HttpExchange::Replies replies) {
   });
 }
 
+// --- a merge
+
+// A sibling of SIBLINGS WITHMETA is: "value", value, "written", ms, "expires", ms, "node", id.
+constexpr size_t kSiblingValueAt = 1;
+constexpr size_t kSiblingExpiresAt = 5;
+
+bool IsStringOrDeletion(const ReplyNode& sibling) {
+  const ReplyNode::Type type = sibling.items.at(kSiblingValueAt).type;
+  return type == ReplyNode::Type::kBulk || type == ReplyNode::Type::kNil;
+}
+
+HttpExchange::Command WriteOfSibling(const std::string& key, const ReplyNode& sibling) {
+  const ReplyNode& value = sibling.items.at(kSiblingValueAt);
+  const int64_t expires_ms = sibling.items.at(kSiblingExpiresAt).integer;
+  if (value.type == ReplyNode::Type::kNil) return {"del", key};
+  HttpExchange::Command write = {"set", key, value.text};
+  if (expires_ms >= 0) write.insert(write.end(), {"pxat", std::to_string(expires_ms)});
+  return write;
+}
+
+HttpExchange::Command WriteOfBody(const std::string& key, const HttpRequest& request) {
+  HttpExchange::Command write = {"set", key, request.body};
+  for (const char* option : {"pxat", "ex"}) {
+    if (const auto time = request.Query(option))
+      write.insert(write.end(), {option, std::string(*time)});
+  }
+  return write;
+}
+
+void OnMerged(HttpExchange& exchange, const HttpExchange::Replies& replies) {
+  const bool has_failed = replies[0].type == ReplyNode::Type::kError;
+  exchange.Respond(has_failed ? HttpErrorOfReply(replies[0].text, replies[0].failure)
+                              : ConsoleResponse(Json::object()));
+}
+
+// The page has only the start of a long value, so the one to keep comes from this read.
+void OnReadToMerge(HttpExchange& exchange, const HttpExchange::Replies& replies) {
+  if (replies[0].type == ReplyNode::Type::kError)
+    return exchange.Respond(HttpErrorOfReply(replies[0].text, replies[0].failure));
+  const HttpRequest& request = exchange.request();
+  const std::string key(request.Query("key").value_or(""));
+  const std::string context(request.Query("context").value_or(""));
+  const std::optional<std::string_view> keep = request.Query("keep");
+  const std::vector<ReplyNode>& siblings = replies[0].items.at(1).items;
+  if (!std::ranges::all_of(siblings, IsStringOrDeletion) ||
+      (keep && context != replies[0].items[0].text)) {
+    return exchange.Respond(
+        HttpError(409, "changed", "The key has changed since it was read. Nothing was written."));
+  }
+  const int64_t index = ParseInt64(keep.value_or("")).value_or(-1);
+  if (keep && (index < 0 || index >= std::ssize(siblings)))
+    return exchange.Respond(HttpError(400, "bad_request", "the key has no such sibling"));
+  HttpExchange::Command write =
+      keep ? WriteOfSibling(key, siblings[static_cast<size_t>(index)]) : WriteOfBody(key, request);
+  write.insert(write.begin(), {"with", "context", context});
+  exchange.Run({std::move(write)}, OnMerged);
+}
+
 }  // namespace
 
 void ServeCluster(HttpExchange& exchange) {
@@ -166,6 +228,13 @@ void ServeKey(HttpExchange& exchange) {
   const std::string key(*named);
   exchange.Run({{"siblings", key, "withmeta"}, {"type", key}, {"pttl", key}, {"owners", key}},
                OnKeyRead);
+}
+
+void ServeMerge(HttpExchange& exchange) {
+  const std::optional<std::string_view> key = exchange.request().Query("key");
+  if (!key || !exchange.request().Query("context"))
+    return exchange.Respond(HttpError(400, "bad_request", "the query needs a key and a context"));
+  exchange.Run({{"siblings", std::string(*key), "withmeta"}}, OnReadToMerge);
 }
 
 }  // namespace kindred

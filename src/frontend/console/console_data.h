@@ -10,15 +10,17 @@
 
 namespace kindred {
 
-// ?samples=N&epoch=E: the members, KINDRED REPORT LOAD, and the ring unless the page has that
-// epoch.
+// The members, and KINDRED REPORT of those that answer. The first takes ?samples=N&epoch=E, and
+// adds the ring unless the page has that epoch.
 void ServeCluster(HttpExchange& exchange);
-// KINDRED REPORT SLOWLOG and HOT.
 void ServeSlowLog(HttpExchange& exchange);
 void ServeHotKeys(HttpExchange& exchange);
 void ServeIndexes(HttpExchange& exchange);
 // ?key=K: its owners, type, siblings and first elements, and whether the user may write it.
 void ServeKey(HttpExchange& exchange);
+// ?key=K&context=C: replaces the siblings that the context covers. With ?keep=N their Nth stays as
+// it is, which may be a deletion. Otherwise the body is written, to expire by ?pxat= or ?ex=.
+void ServeMerge(HttpExchange& exchange);
 
 }  // namespace kindred
 

@@ -41,7 +41,8 @@ HttpRoutes ConsoleRoutes() {
                        {.method = "GET", .path = "/console/slowlog", .handle = ServeSlowLog},
                        {.method = "GET", .path = "/console/hot", .handle = ServeHotKeys},
                        {.method = "GET", .path = "/console/indexes", .handle = ServeIndexes},
-                       {.method = "GET", .path = "/console/key", .handle = ServeKey}};
+                       {.method = "GET", .path = "/console/key", .handle = ServeKey},
+                       {.method = "POST", .path = "/console/merge", .handle = ServeMerge}};
   for (const PageFile& file : PageFiles()) routes.push_back(RouteOfFile(file));
   return routes;
 }

@@ -34,6 +34,17 @@ function patch(old, fresh) {
   else old.replaceWith(fresh);
 }
 
+// If `change` removes the element that has the focus, the one with the same id or link gets it, or
+// else `parent`.
+export function keepingFocus(parent, change) {
+  const old = document.activeElement;
+  change();
+  if (old.isConnected) return;
+  const isSame = (each) => (old.id ? each.id === old.id : old.href && each.href === old.href);
+  const next = [...parent.querySelectorAll("[id], a")].find(isSame) ?? Object.assign(parent, { tabIndex: -1 });
+  next.focus({ preventScroll: true });
+}
+
 // Each cell takes the class and the label of its column, for tables that fold on narrow screens.
 export function fillTable(table, rows, whenEmpty) {
   const columns = table.tHead.rows[0].cells;
@@ -41,17 +52,7 @@ export function fillTable(table, rows, whenEmpty) {
     el("td", { className: columns[i].className, dataset: { label: columns[i].textContent } }, content);
   const body = rows.map(({ cells, dataset }) => el("tr", { dataset }, cells.map(cell)));
   if (rows.length === 0) body.push(el("tr", el("td.empty", { colSpan: columns.length }, whenEmpty)));
-  update(table.tBodies[0], body);
-}
-
-// Calls `onChoice` with the value of the button that is pressed in a group.
-export function onSegments(group, onChoice) {
-  for (const button of group.children) {
-    button.addEventListener("click", () => {
-      for (const each of group.children) each.ariaPressed = String(each === button);
-      onChoice(button.value);
-    });
-  }
+  keepingFocus(table, () => update(table.tBodies[0], body));
 }
 
 export const badge = (tone, text) => el(`span.badge.${tone}`, text);

@@ -2,9 +2,9 @@
 
 import { fields, pairs, request } from "./api.js";
 import { nodeById } from "./cluster.js";
-import { $, badge, el, nodeLabel } from "./dom.js";
-import { mergeEditor } from "./merge.js";
-import { count, counted, duration, moment, percentEncoded, readable, size } from "./text.js";
+import { $, badge, el, keepingFocus, nodeLabel } from "./dom.js";
+import { isEditable, merger } from "./merge.js";
+import { count, counted, duration, exactMoment, moment, percentEncoded, readable, size } from "./text.js";
 
 // For each type, the columns of its elements, and the rows in the reply that lists them.
 const COLLECTIONS = {
@@ -18,6 +18,7 @@ const COLLECTIONS = {
 const DOCUMENT = "ReJSON-RL";
 
 let latestRequest = 0;
+let shown = null; // { readAt, ttlMs }
 
 // A string, or a list of strings or of pairs.
 const lines = (value) => Array.isArray(value)
@@ -33,7 +34,12 @@ function valueBlock(value) {
 const nodeOrId = (id) => (nodeById(id) ? nodeLabel(nodeById(id)) : id.slice(0, 8) || "a former member");
 const fact = (name, ...value) => el("div", el("dt", name), el("dd", ...value));
 
-function factsCard(key, answer, siblings) {
+function expiryFact({ ttl_ms: ttlMs }, newest) {
+  if (ttlMs < 0) return fact("Expires", "never");
+  return fact("Expires", el("span", { id: "expires-in" }), el("span", { id: "expires-at" }, exactMoment(newest?.expires >= 0 ? newest.expires : Date.now() + ttlMs)));
+}
+
+function factsCard(db, key, answer, siblings) {
   const owners = fields(answer.owners);
   const owner = ({ id, host, port, state }) =>
     el("span.owner", nodeById(id) ? nodeLabel(nodeById(id)) : `${host}:${port}`, state !== "alive" && badge("warn", "Unavailable"));
@@ -41,11 +47,13 @@ function factsCard(key, answer, siblings) {
   return el("section.card",
     el("h2", el("code", { id: "key-name" }, readable(key)),
        answer.type !== "none" && badge("info", answer.type),
-       siblings.length > 1 && badge("warn", `${siblings.length} siblings`)),
+       siblings.length > 1 && badge("warn", `${siblings.length} siblings`),
+       el("span.age", el("small", { id: "read-ago" }), el("button", { id: "read-again", onclick: () => showKey(db, key) }, "Read again"))),
     el("dl.facts",
+      fact("Database", db),
       answer.type === "string" && value != null && fact("Size", size(value.bytes ?? value.length)),
       typeof answer.size === "number" && (answer.type === DOCUMENT ? fact("Size", size(answer.size)) : fact("Elements", count(answer.size))),
-      answer.type !== "none" && fact("Expires", answer.ttl_ms < 0 ? "never" : `in ${duration(answer.ttl_ms / 1000)}`),
+      answer.type !== "none" && expiryFact(answer, siblings[0]),
       fact("Slot", String(owners.slot)),
       fact("Vnode", String(owners.vnode)),
       fact("Owners", owners.replicas.map(fields).map(owner))));
@@ -62,31 +70,37 @@ function elementsCard({ type, size: total, elements }) {
        el("tbody", rows.map((row) => el("tr", row.map((cell) => el("td", el("code", lines(cell)))))))));
 }
 
-function siblingCard(sibling, i, editor) {
-  const canUse = editor && typeof sibling.value === "string";
+function siblingCard(sibling, i, merge) {
+  const { value, expires } = sibling;
   return el("article.sibling",
     el("header", el("b", `Sibling ${i + 1}`), i === 0 && badge("good", "Newest"),
-       canUse && el("button", { onclick: () => editor.use(sibling.value) }, "Use this")),
-    valueBlock(sibling.value),
-    el("footer", el("span", moment(sibling.written)), nodeOrId(sibling.node)));
+       merge && el("span.actions",
+         isEditable(sibling) && el("button.edit", { onclick: () => merge.edit(sibling) }, "Edit"),
+         el("button.keep", { onclick: () => merge.keep(i) }, value === null ? "Keep the deletion" : "Keep only this"))),
+    valueBlock(value),
+    el("footer", el("span", moment(sibling.written)), nodeOrId(sibling.node),
+       (value?.bytes ?? value?.length) > 0 && !Array.isArray(value) && el("span", counted(value.bytes ?? value.length, "byte")),
+       expires >= 0 && el("span", `expires ${exactMoment(expires)}`)));
 }
 
 function siblingCards(db, key, answer, siblings) {
   const areStrings = siblings.every(({ value }) => !Array.isArray(value) && !value?.status);
-  const editor = areStrings && answer.may_merge &&
-    mergeEditor({ db, key, context: answer.siblings[0], newest: siblings[0].value, ttlMs: answer.ttl_ms,
-                  onMerged: () => showKey(db, key, "The merged value was written.") });
+  // The user may have gone on to another key by the time that the write is done.
+  const mine = latestRequest;
+  const merge = areStrings && answer.may_merge &&
+    merger({ db, key, context: answer.siblings[0], newest: siblings[0],
+             onDone: (note) => mine === latestRequest && showKey(db, key, note) });
   const whyNot = areStrings ? "Your user may not write this key, so it cannot merge the siblings."
     : "Only strings are merged by hand. The next write to a collection replaces its siblings.";
   return [
-    el("section.card", el("h2", "Siblings", el("small", "written without seeing each other")),
-       el("div.siblings", siblings.map((sibling, i) => siblingCard(sibling, i, editor)))),
-    editor ? editor.element : el("p.notice.info", whyNot)];
+    el("section.card", el("h2", "Siblings", el("small", "written without seeing each other")), merge && merge.problem,
+       el("div.siblings", siblings.map((sibling, i) => siblingCard(sibling, i, merge)))),
+    merge ? merge.element : el("p.notice.info", whyNot)];
 }
 
 function cardsOf(db, key, answer) {
   const siblings = answer.siblings[1].map(fields);
-  const cards = [factsCard(key, answer, siblings)];
+  const cards = [factsCard(db, key, answer, siblings)];
   if (answer.elements) cards.push(elementsCard(answer));
   if (siblings.length > 1) return [...cards, ...siblingCards(db, key, answer, siblings)];
   if (answer.type === "none") cards.push(el("p.card.empty", "This key does not exist."));
@@ -97,20 +111,34 @@ function cardsOf(db, key, answer) {
   return cards;
 }
 
-export function showNoKey() {
-  latestRequest++;
-  $("#key").replaceChildren(el("p.card.empty", "Choose a key to see its value, its owners and its siblings."));
+// A key is not read every second: that would make it a hot key, and keep it from being evicted.
+export function refreshKeyTimes() {
+  if (!shown) return;
+  const ageMs = Date.now() - shown.readAt;
+  $("#read-ago").textContent = `read ${duration(ageMs / 1000)} ago`;
+  if ($("#expires-in")) $("#expires-in").textContent = ageMs < shown.ttlMs ? `in ${duration((shown.ttlMs - ageMs) / 1000)}` : "expired";
 }
 
+function show(cards, times) {
+  shown = times;
+  $("#key").ariaBusy = null;
+  keepingFocus($("#key"), () => $("#key").replaceChildren(...cards));
+  refreshKeyTimes();
+}
+
+export function showNoKey() {
+  latestRequest++;
+  show([el("p.card.empty", "Choose a key to see its value, its owners and its siblings.")], null);
+}
+
+// `note` is [tone, text].
 export async function showKey(db, key, note) {
   const mine = ++latestRequest;
-  let cards;
-  try {
-    cards = cardsOf(db, key, await request(`/console/key?db=${db}&key=${percentEncoded(key)}`));
-  } catch (error) {
-    cards = [el("p.notice.bad", error.message)];
-  }
+  $("#key").ariaBusy = "true";
+  const answer = await request(`/console/key?db=${percentEncoded(db)}&key=${percentEncoded(key)}`).catch((error) => error);
   if (mine !== latestRequest) return;
-  $("#key").replaceChildren(...(note ? [el("p.notice.good", note)] : []), ...cards);
+  const notes = note ? [el(`p.notice.${note[0]}`, { role: "status" }, note[1])] : [];
+  if (answer instanceof Error) show([...notes, el("p.notice.bad", answer.message)], null);
+  else show([...notes, ...cardsOf(db, key, answer)], { readAt: Date.now(), ttlMs: answer.ttl_ms });
   $("#key").firstElementChild.scrollIntoView({ block: "nearest" });
 }

@@ -1,86 +1,71 @@
 // Shows the view that the address names, and refreshes it every second while the page is visible.
 
-import { cluster, redundancy, refreshCluster } from "./cluster.js";
-import { $, el, update } from "./dom.js";
+import { parseAddress } from "./address.js";
+import { sleep } from "./api.js";
+import { forgetState, refreshCluster } from "./cluster.js";
+import { $ } from "./dom.js";
+import { showHealth, showTrouble, showWaiting } from "./health.js";
+import { refreshKeyTimes } from "./key.js";
 import { enterKeys } from "./keys.js";
 import { renderOverview } from "./overview.js";
-import { refreshHotKeys, refreshIndexes, refreshSlowLog } from "./reports.js";
-import { clock } from "./text.js";
+import { hotKeys, indexes, slowLog } from "./reports.js";
 
 const REFRESH_MS = 1000;
+const LATE_MS = 2000;
 const VIEWS = new Map([
-  ["overview", { title: "Overview", refresh: () => cluster.epoch !== null && renderOverview() }],
-  ["keys", { title: "Keys", enter: enterKeys }],
-  ["indexes", { title: "Indexes", refresh: refreshIndexes }],
-  ["hot", { title: "Hot keys", refresh: refreshHotKeys }],
-  ["slow", { title: "Slow log", refresh: refreshSlowLog }],
+  ["overview", { title: "Overview", enter: renderOverview }],
+  ["keys", { title: "Keys", enter: enterKeys, refresh: refreshKeyTimes }],
+  ["indexes", { title: "Indexes", ...indexes }],
+  ["hot", { title: "Hot keys", ...hotKeys }],
+  ["slow", { title: "Slow log", ...slowLog }],
 ]);
+for (const [name, each] of VIEWS) Object.assign(each, { name, link: $(`nav a[href="#${name}"]`) });
 
 let view = null;
 
 function route() {
-  const named = location.hash.slice(1).split("/")[0];
-  const name = VIEWS.has(named) ? named : "overview";
-  view = VIEWS.get(name);
-  for (const each of VIEWS.keys()) {
-    $(`#view-${each}`).hidden = each !== name;
-    $(`nav a[href="#${each}"]`).ariaCurrent = each === name ? "page" : null;
+  const address = parseAddress();
+  const previous = view;
+  view = VIEWS.get(address.name) ?? VIEWS.get("overview");
+  // The link leads back to the view as it was left.
+  if (view.name === address.name) view.link.href = location.hash;
+  for (const each of VIEWS.values()) {
+    $(`#view-${each.name}`).hidden = each !== view;
+    each.link.ariaCurrent = each === view ? "page" : null;
   }
   $("#title").textContent = view.title;
   document.title = `${view.title} · Kindred`;
-  (view.enter ?? view.refresh)();
-}
-
-function health() {
-  const { unavailable, short } = redundancy();
-  if (unavailable > 0) return ["bad", "Data unavailable"];
-  const isTroubled = (node) => ["warn", "bad"].includes(node.state[0]);
-  return short > 0 || cluster.nodes.some(isTroubled) ? ["warn", "Degraded"] : ["good", "Healthy"];
-}
-
-function showHealth(tone, text) {
-  $("#health").className = `badge ${tone}`;
-  if ($("#health").textContent !== text) $("#health").textContent = text;
-}
-
-function consoleLink(node) {
-  const url = new URL(location.origin);
-  url.host = node.address;
-  url.port = node.http_port;
-  return el("a", { href: url.href }, node.address);
-}
-
-function showTrouble(error) {
-  const isOffline = error.status === 0;
-  const others = cluster.nodes.filter((node) => !node.self && node.http_port !== 0);
-  const parts = [el("b", error.message)];
-  if (cluster.updatedAt !== 0) parts.push(el("span", `The figures are from ${clock(cluster.updatedAt)}.`));
-  if (isOffline && others.length > 0) parts.push(el("span", "Consoles of other nodes:"), ...others.map(consoleLink));
-  update($("#trouble"), parts);
-  showHealth(isOffline ? "bad" : "info", isOffline ? "Disconnected" : "Unknown");
+  view.enter(address, previous === view);
 }
 
 async function refreshFrame() {
-  let isFresh = false;
+  const late = setTimeout(showWaiting, LATE_MS);
   try {
     await refreshCluster();
-    const self = cluster.nodes.find((node) => node.self);
-    if (self) update($("#served-by"), [el("span", "Served by"), el("b", self.address)]);
-    showHealth(...health());
-    isFresh = true;
+    showHealth();
   } catch (error) {
+    forgetState(error.status === 0);
     showTrouble(error);
   }
-  $("#trouble").hidden = isFresh;
-  document.body.classList.toggle("stale", !isFresh);
+  clearTimeout(late);
+  if (view?.name === "overview") renderOverview();
+}
+
+// Each in a loop of its own, so that a view that waits does not hold up the cluster's health.
+async function repeat(refresh) {
+  for (;;) {
+    await sleep(REFRESH_MS);
+    if (document.hidden) showWaiting();
+    else await Promise.resolve().then(refresh).catch(reportError);
+  }
 }
 
 await refreshFrame();
 addEventListener("hashchange", route);
+// A link to the present address changes nothing by itself, but the user wants the present state.
+addEventListener("click", ({ target }) => {
+  if (target.closest("a[href^='#']")?.hash === location.hash) route();
+});
 route();
-for (;;) {
-  await new Promise((resolve) => setTimeout(resolve, REFRESH_MS));
-  if (document.hidden) continue;
-  await refreshFrame();
-  await Promise.resolve().then(view.refresh).catch(reportError);
-}
+repeat(refreshFrame);
+repeat(() => view.refresh?.());

@@ -2,12 +2,17 @@
 
 import { renderActivity } from "./activity.js";
 import { renderCharts } from "./charts.js";
-import { cluster, numbered, redundancy } from "./cluster.js";
+import { cluster, keyTotal, numbered, ownNode, redundancy } from "./cluster.js";
 import { $, badge, el, fillTable, nodeLabel, update } from "./dom.js";
 import { highlightOnRing, renderRing } from "./ring.js";
 import { count, duration, latency, size } from "./text.js";
 
 const NONE = "–";
+
+function keysText() {
+  const { keys, isExact, isComplete } = keyTotal();
+  return `${isExact ? "" : isComplete ? "≈ " : "≥ "}${count(keys)}`;
+}
 
 function renderSummary() {
   const up = cluster.nodes.filter((node) => node.up);
@@ -18,12 +23,12 @@ function renderSummary() {
     ["Nodes up", `${up.length} of ${cluster.nodes.length}`, up.length < cluster.nodes.length && "warn"],
     ["Operations/s", count(total((node) => node.load?.ops))],
     ["Highest p99", p99s.length > 0 ? latency(Math.max(...p99s)) : NONE],
-    ["Keys", count(total((node) => node.gossip?.keys))],
+    ["Keys", keysText()],
     ["Under-replicated vnodes", count(short), short > 0 && "warn"],
     ["Unavailable vnodes", count(unavailable), unavailable > 0 && "bad"],
   ];
   update($("#summary"), figures.map(([name, value, tone]) =>
-    el("div", el("dt", name), el("dd", { className: tone || "" }, value))));
+    el("div", el("dt", name), cluster.isKnown ? el("dd", { className: tone || "" }, value) : el("dd", NONE))));
 }
 
 // Those that are not 0. A node of an earlier release may lack a figure.
@@ -71,7 +76,7 @@ function lossOf(site) {
 function renderSites() {
   const sitesOf = (node) => numbered(node?.info ?? {}, "site");
   const told = cluster.nodes.flatMap(sitesOf);
-  const rows = sitesOf(cluster.nodes.find((node) => node.self)).map((site) => ({
+  const rows = sitesOf(ownNode()).map((site) => ({
     dataset: { site: site.name },
     cells: [
       site.primary === "1" ? `${site.name} (primary)` : site.name,
@@ -87,6 +92,7 @@ function renderSites() {
 }
 
 export function renderOverview() {
+  if (cluster.epoch === null) return;
   renderSummary();
   fillTable($("#nodes"), cluster.nodes.map(nodeRow), "No nodes");
   renderSites();

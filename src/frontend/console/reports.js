@@ -1,22 +1,42 @@
 // The hot keys, the slow log and the search indexes of all nodes.
 
 import { fields, pairs, request } from "./api.js";
-import { cluster, nodeById } from "./cluster.js";
+import { cluster, namesOf, nodeById } from "./cluster.js";
 import { $, el, fillTable, nodeLabel } from "./dom.js";
 import { keyLink } from "./keys.js";
-import { count, latency, moment, readable, size } from "./text.js";
+import { count, counted, latency, moment, readable, size } from "./text.js";
 
 const HOT_KEYS_MAX = 25;
 const SLOW_COMMANDS_MAX = 200;
 
-// Calls `rowsOf` with [node id, entry] for the entries of all nodes.
-async function showReport(name, table, rowsOf, whenEmpty) {
-  try {
-    const { reports } = await request(`/console/${name}`);
-    fillTable(table, rowsOf(pairs(reports).flatMap(([id, entries]) => entries.map((entry) => [id, entry]))), whenEmpty);
-  } catch (error) {
-    if (error.status !== 0) fillTable(table, [], error.message);
+// A view of one topic. `rowsOf` gets [node id, entry] for the entries of all nodes that answer.
+function reportView(topic, section, rowsOf, whenEmpty) {
+  const [table, scope, gap] = ["table", ".scope", ".notice"].map((part) => section.querySelector(part));
+  let latestRequest = 0;
+
+  function show(rows, ifEmpty, members = [], missing = []) {
+    fillTable(table, rows, ifEmpty);
+    scope.textContent = members.length === 0 ? "" : missing.length === 0 ? "all nodes"
+      : `${members.length - missing.length} of ${counted(members.length, "node")}`;
+    const text = missing.length === 0 ? "" : `Not included, for lack of an answer: ${namesOf(missing)}`;
+    if (gap.textContent !== text) Object.assign(gap, { textContent: text, hidden: text === "" });
   }
+
+  async function refresh() {
+    const mine = ++latestRequest;
+    const { reports, members, message } = await request(`/console/${topic}`).catch((error) => error);
+    if (mine !== latestRequest) return;
+    if (!reports) return show([], message);
+    const entries = pairs(reports).flatMap(([id, ofNode]) => ofNode.map((entry) => [id, entry]));
+    show(rowsOf(entries), whenEmpty, members, members.filter(({ id }) => !reports.includes(id)));
+  }
+
+  function enter() {
+    show([], "Loading…");
+    refresh();
+  }
+
+  return { enter, refresh };
 }
 
 // Each node counts its own clients, so the rates of a key add up.
@@ -49,7 +69,7 @@ function slowRows(entries) {
   entries.sort(([, a], [, b]) => b[1] - a[1] || b[0] - a[0]);
   return entries.slice(0, SLOW_COMMANDS_MAX).map(([id, [, seconds, us, [command, ...words], client, name]]) => ({
     cells: [
-      el("code", el("b", readable(command).toUpperCase()), words.map((word) => ` ${readable(word)}`)),
+      el("code", el("b", readable(command).toUpperCase()), words.flatMap((word) => [" ", el("span.word", readable(word))])),
       latency(us),
       moment(seconds * 1000),
       nodeById(id) ? nodeLabel(nodeById(id)) : id.slice(0, 8),
@@ -74,10 +94,8 @@ function indexRows(entries) {
     size(index.bytes)] }));
 }
 
-export const refreshIndexes = () =>
-  showReport("indexes", $("#view-indexes table"), indexRows, "There is no search index. FT.CREATE defines one.");
-
-export const refreshHotKeys = () =>
-  showReport("hot", $("#view-hot table"), hotRows, "No key has been used in the last seconds.");
-export const refreshSlowLog = () =>
-  showReport("slowlog", $("#view-slow table"), slowRows, "No command has taken longer than slowlog-log-slower-than.");
+export const indexes =
+  reportView("indexes", $("#view-indexes"), indexRows, "There is no search index. FT.CREATE defines one.");
+export const hotKeys = reportView("hot", $("#view-hot"), hotRows, "No key has been used in the last seconds.");
+export const slowLog =
+  reportView("slowlog", $("#view-slow"), slowRows, "No command has taken longer than slowlog-log-slower-than.");

@@ -1,14 +1,15 @@
 // The ring: a band for each replica of a vnode, colored by the node that holds it.
 
+import { segments } from "./address.js";
 import { cluster } from "./cluster.js";
-import { $, el, nodeLabel, onSegments, update } from "./dom.js";
+import { $, el, nodeLabel, update } from "./dom.js";
 import { count, counted } from "./text.js";
 
 const SLOTS = 16384;
 const [OUTER, INNER, GAP] = [99, 62, 1.5];
 const DOWN_COLOR = "#d5dae4";
 
-let isByNode = true;
+const chosenOrder = segments($("#ring-order"), "ring");
 let order = []; // the vnodes, clockwise
 let drawn = null; // what the paths show
 let pointedVnode = null;
@@ -23,7 +24,7 @@ function sector(outer, inner, from, to) {
 }
 
 // Neighbouring vnodes have unrelated replicas, so shares show only when equal ones are put together.
-function sortedVnodes() {
+function sortedVnodes(isByNode) {
   const { replicas } = cluster.ring;
   const ranks = cluster.members.map((node) => cluster.nodes.indexOf(node));
   const byReplicas = (a, b) => replicas[a].map((i, band) => ranks[i] - ranks[replicas[b][band]]).find(Boolean) ?? 0;
@@ -66,10 +67,11 @@ function renderCenter() {
 export function renderRing() {
   $("#ring-note").textContent = `epoch ${cluster.epoch}`;
   renderCenter();
+  const isByNode = chosenOrder() === "node";
   const picture = JSON.stringify([cluster.epoch, isByNode, cluster.members.map((node) => node.up)]);
   if (picture === drawn) return;
   drawn = picture;
-  order = sortedVnodes();
+  order = sortedVnodes(isByNode);
   $("#ring").replaceChildren(...outlines().map((outline, i) => {
     const node = cluster.members[i];
     const path = document.createElementNS("http://www.w3.org/2000/svg", "path");
@@ -96,7 +98,3 @@ function pointAt(event) {
 }
 
 for (const type of ["pointermove", "pointerdown", "pointerleave"]) $("#ring").addEventListener(type, pointAt);
-onSegments($("#ring-order"), (value) => {
-  isByNode = value === "node";
-  renderRing();
-});

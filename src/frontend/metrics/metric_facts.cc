@@ -5,9 +5,10 @@
 #include <mutex>
 
 #include "base/quoted.h"
+#include "clients/health.h"
 #include "fmt/format.h"
 #include "indexing/indexes.h"
-#include "metrics/health.h"
+#include "session/node_report.h"
 
 namespace kindred {
 namespace {

@@ -4,8 +4,9 @@
 #include <utility>
 #include <vector>
 
-#include "metrics/health.h"
+#include "clients/health.h"
 #include "metrics/metrics_text.h"
+#include "session/node_report.h"
 
 namespace kindred {
 namespace {

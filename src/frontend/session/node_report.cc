@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <cmath>
+#include <mutex>
+#include <string>
 #include <vector>
 
 #include "absl/strings/str_split.h"
@@ -74,12 +76,41 @@ void WriteIndexes(Shared& shared, size_t count, ReplyWriter& reply) {
     WriteIndex(status, view->topology().databases(), reply);
 }
 
+// By vnode, because the nodes' totals overlap or leave gaps while they disagree on the primaries.
+void WriteKeyCounts(Shared& shared, ReplyWriter& reply) {
+  const auto view = shared.cluster().view();
+  if (view->members().empty()) return reply.Map(0);
+  const Topology& topology = view->topology();
+  std::vector<int64_t> keys(topology.vnode_count());
+  for (uint32_t i = 0; i < shared.stripes().size(); ++i) {
+    Stripe& stripe = shared.stripes()[i];
+    const std::lock_guard lock(stripe.mutex());
+    for (const auto& [where, number] : stripe.counts().all())
+      keys[topology.VnodeOf(where.first)] += number.keys;
+  }
+  std::vector<uint32_t> held;
+  for (uint32_t vnode = 0; vnode < keys.size(); ++vnode) {
+    if (view->IsReplica(vnode)) held.push_back(vnode);
+  }
+  reply.Map(held.size());
+  for (const uint32_t vnode : held) {
+    reply.Integer(vnode);
+    reply.Integer(keys[vnode]);
+  }
+}
+
 void WriteLoad(Server& server, size_t samples, uint64_t now_ms, ReplyWriter& reply) {
   constexpr std::string_view kReported[] = {"server",      "clients", "memory",
                                             "persistence", "kindred", "nodes"};
-  reply.Map(3);
+  reply.Map(5);
   reply.Bulk("info");
   reply.Bulk(server.Info(Face::kPlain, kReported, /*tells_keys=*/false, now_ms));
+  reply.Bulk("not-ready");
+  const std::vector<std::string> reasons = WhyNotReady(HealthFactsOf(server, /*is_loading=*/false));
+  reply.Array(reasons.size());
+  for (const std::string& reason : reasons) reply.Bulk(reason);
+  reply.Bulk("keys");
+  WriteKeyCounts(server.shared(), reply);
   reply.Bulk("repair");
   const RepairReport repair = server.shared().requested_repair().report();
   reply.Array(repair.is_running ? 2 : 0);
@@ -94,6 +125,21 @@ void WriteLoad(Server& server, size_t samples, uint64_t now_ms, ReplyWriter& rep
 }
 
 }  // namespace
+
+HealthFacts HealthFactsOf(Server& server, bool is_loading) {
+  Shared& shared = server.shared();
+  const CertificateExpiry expiry = server.host().certificate_expiry();
+  const auto now_s = static_cast<int64_t>(server.host().WallUs() / 1'000'000);
+  const auto is_past = [now_s](int64_t end_s) { return end_s != 0 && end_s <= now_s; };
+  return {shared.cluster().view(),
+          is_loading,
+          shared.cluster().stands_down(),
+          shared.counters().returned_peers(),
+          server.loading().is_active(),
+          server.DefaultConsistency().read.IsLocalQuorum(),
+          is_past(expiry.server_s) || is_past(expiry.client_s),
+          is_past(expiry.server_s) && server.ports().plain == 0 && server.ports().cluster == 0};
+}
 
 void WriteCommandLog(const CommandLog& log, size_t count, ReplyWriter& reply) {
   const std::vector<LoggedCommand> commands = log.Newest(count);

@@ -8,12 +8,16 @@
 
 #include <cstddef>
 
+#include "clients/health.h"
 #include "resp/reply_writer.h"
 
 namespace kindred {
 
 class CommandLog;
 class Server;
+
+// Waits neither for a stripe nor for the disk.
+HealthFacts HealthFactsOf(Server& server, bool is_loading);
 
 // The replies of SLOWLOG GET and KINDRED HOT.
 void WriteCommandLog(const CommandLog& log, size_t count, ReplyWriter& reply);

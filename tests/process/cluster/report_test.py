@@ -22,8 +22,13 @@ def test_every_node_that_answers_is_in_the_report(directory):
 
     wait_until(only_the_second_reads)
     assert client("kindred", "report", "hot", 5)[ids[1]][0][b"key"] == b"k"
+    client("with", "w", "all", "set", "k", "v")
+    for report in client("kindred", "report", "load", 1).values():
+        assert {vnode: keys for vnode, keys in report[b"keys"].items() if keys} == {client("owners", "k")[b"vnode"]: 1}
     cluster[2].pause()
     assert set(client("kindred", "report", "load", 1)) == set(ids[:2])
+    wait_until(lambda: b"1 of 3 nodes down, or with a wrong clock"
+               in client("kindred", "report", "load", 1)[ids[1]][b"not-ready"])
 
 
 def test_bad_arguments_and_topics_that_the_user_may_not_see_are_refused(directory):

@@ -1,17 +1,17 @@
-#ifndef KINDRED_METRICS_HEALTH_H_
-#define KINDRED_METRICS_HEALTH_H_
+#ifndef KINDRED_CLIENTS_HEALTH_H_
+#define KINDRED_CLIENTS_HEALTH_H_
 
 // The answers of the health checks: why this node is not serving, or not ready, each reason in a
 // sentence. No reason means that it is. Anybody may ask, so the reasons name no node and no key.
 //
-// Any thread; nothing here waits for a stripe or the disk.
+// Pure functions. session/node_report.h gathers the facts.
 
 #include <cstddef>
 #include <memory>
 #include <string>
 #include <vector>
 
-#include "session/server.h"
+#include "request/cluster_view.h"
 
 namespace kindred {
 
@@ -26,8 +26,6 @@ struct HealthFacts {
   bool clients_need_it = false;  // It is the server's, and there is no port without TLS.
 };
 
-HealthFacts HealthFactsOf(Server& server, bool is_loading);
-
 // Serving: clients may be sent to this node.
 std::vector<std::string> WhyNotServing(const HealthFacts& facts);
 
@@ -36,4 +34,4 @@ std::vector<std::string> WhyNotReady(const HealthFacts& facts);
 
 }  // namespace kindred
 
-#endif  // KINDRED_METRICS_HEALTH_H_
+#endif  // KINDRED_CLIENTS_HEALTH_H_

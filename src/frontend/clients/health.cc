@@ -1,4 +1,4 @@
-#include "metrics/health.h"
+#include "clients/health.h"
 
 #include <algorithm>
 
@@ -11,21 +11,6 @@ namespace {
 constexpr char kCertificateExpired[] = "the TLS certificate of this node has expired";
 
 }  // namespace
-
-HealthFacts HealthFactsOf(Server& server, bool is_loading) {
-  Shared& shared = server.shared();
-  const CertificateExpiry expiry = server.host().certificate_expiry();
-  const auto now_s = static_cast<int64_t>(server.host().WallUs() / 1'000'000);
-  const auto is_past = [now_s](int64_t end_s) { return end_s != 0 && end_s <= now_s; };
-  return {shared.cluster().view(),
-          is_loading,
-          shared.cluster().stands_down(),
-          shared.counters().returned_peers(),
-          server.loading().is_active(),
-          server.DefaultConsistency().read.IsLocalQuorum(),
-          is_past(expiry.server_s) || is_past(expiry.client_s),
-          is_past(expiry.server_s) && server.ports().plain == 0 && server.ports().cluster == 0};
-}
 
 std::vector<std::string> WhyNotServing(const HealthFacts& facts) {
   if (facts.is_loading) return {"this node is looking for its cluster"};

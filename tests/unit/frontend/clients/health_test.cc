@@ -1,4 +1,4 @@
-#include "metrics/health.h"
+#include "clients/health.h"
 
 #include <gtest/gtest.h>
 
