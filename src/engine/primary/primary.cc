@@ -132,13 +132,11 @@ bool Primary::TryAlone(CachedRecord& entry, const CommandRow& row, Args args, co
 }
 
 bool Primary::WriteAloneWithPages(Draft& draft, HeldRecords& held, const Turn& turn) {
-  CachedRecord* const root = held.entries().front();
-  const auto owner = SplitRecordKey(root->key());
+  const uint8_t db = FlaggedDbOf(held.entries().front()->key()) | kPageFlag;
   const PageChanges& changes = draft.pages();
   std::string key;
   for (const auto& [number, bytes] : changes.pages) {
-    LocateKey(turn.topology(), PageName{changes.tree, number, owner->key}.Encode(),
-              owner->db | kPageFlag, &key);
+    LocateKey(turn.topology(), PageName{changes.tree, number, changes.owner}.Encode(), db, &key);
     CachedRecord* const page = stripe_.Find(key);
     if (page == nullptr || page->pins > 0 || !stripe_.UndecidedOf(*page).empty()) return false;
     held.Add(page);

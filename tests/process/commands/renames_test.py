@@ -47,6 +47,41 @@ def test_renamed_collections_keep_their_pages_until_they_are_deleted(directory):
         assert all(is_whole(client, kind, f"{{{kind}}}new", SIZE + 50) for kind in TYPES)
 
 
+def test_a_single_node_goes_on_writing_a_renamed_collection(directory):
+    cluster = Cluster(directory, 1, OPTIONS).start()
+    with cluster[0].client(timeout=40.0) as client:
+        for kind in TYPES:
+            fill(client, kind, f"{{{kind}}}old", SIZE)
+            client("rename", f"{{{kind}}}old", f"{{{kind}}}new")
+            for size in range(SIZE, SIZE + 50):
+                fill(client, kind, f"{{{kind}}}new", size + 1, size)
+    assert cluster.stop() == [0]
+    cluster.restart()
+    with cluster[0].client(timeout=40.0) as client:
+        assert all(is_whole(client, kind, f"{{{kind}}}new", SIZE + 50) for kind in TYPES)
+
+
+def test_a_renamed_collection_is_moved_exported_trimmed_and_evicted(directory):
+    for nodes in 1, 3:
+        cluster = cluster_in(directory, f"-of-{nodes}", nodes, *OPTIONS[2:])
+        with cluster[0].client(timeout=40.0) as client:
+            for kind in TYPES:
+                fill(client, kind, f"{{{kind}}}old", SIZE)
+                client("rename", f"{{{kind}}}old", kind)
+            assert client("move", "hash", 1) == 1 and client("swapdb", 0, 1) == "OK"
+            assert client("move", "hash", 1) == 1 and client("swapdb", 0, 1) == "OK"
+            succeeds("export", address(cluster[0]), f"{directory}/{nodes}.rdb")
+            assert all(is_whole(client, kind, kind, SIZE) for kind in TYPES)
+            client("ltrim", "list", 0, 99)
+            assert is_whole(client, "list", "list", 100)
+            client("config", "set", "maxmemory-policy", "allkeys-lru", "maxmemory", 1)
+            wait_until(lambda c=client: c("dbsize") == 0, 30.0, "they are evicted")
+            client("config", "set", "maxmemory", 0)
+            succeeds("import", f"{directory}/{nodes}.rdb", address(cluster[0]))
+            assert all(is_whole(client, kind, kind, SIZE) for kind in TYPES)
+        cluster.stop()
+
+
 def test_a_transaction_or_a_script_changes_a_collection_before_and_after_its_renames(directory):
     for nodes in 1, 3:
         cluster = cluster_in(directory, f"-of-{nodes}", nodes, *OPTIONS[2:])
