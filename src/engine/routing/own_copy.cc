@@ -135,8 +135,10 @@ bool OwnCopy::Answer(const Request& request, KeyRange keys, std::string* reply,
   if (row.kind == RowKind::kScript || (writes && keys.count != 1)) return false;
   const Covered covered = CoveredBy(row, *request.consistency, turn);
   if (covered == Covered::kNot) return false;
-  if (keys.count > 1 &&
-      (row.join == Join::kSum || RunsAsOne(request, keys, *turn.view, deps_.settings)))
+  const bool is_sum = keys.count > 1 && row.join == Join::kSum;
+  // Key by key, another replica can answer for a copy that waits for a slow log.
+  if (is_sum && covered == Covered::kByOneCopy && deps_.disk.log_is_slow(turn.now_ms)) return false;
+  if (is_sum || RunsAsOne(request, keys, *turn.view, deps_.settings))
     return ReadTogether(request, {&command, 1}, covered, reply, submitted, turn);
   ReplyWriter writer(reply, request.protocol, request.reply_bytes_max);
   KeyEvents misses;
