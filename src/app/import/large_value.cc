@@ -55,7 +55,9 @@ absl::Status LargeValue::Add(RdbObject& part) {
   if (part.kind == Kind::kString) NoteFirstByte(part.string);
   size_ += part.ElementCount() + part.string.size();
   is_spooling_ = part.kind == Kind::kStream || part.kind == Kind::kBloom;
-  return part.NeedsElements() ? Gather(part) : writer_.Add(part);
+  // A list needs no sorting, so it can keep to a rate instead of arriving at once.
+  const bool is_paced = part.kind == Kind::kList && options_.bytes_per_s != 0;
+  return part.NeedsElements() && !is_paced ? Gather(part) : writer_.Add(part);
 }
 
 absl::Status LargeValue::Finish(RdbObject& last_part, uint64_t expires_ms,

@@ -6,7 +6,7 @@
 // RESTORE, which builds its trees bottom-up, and whose reply is not awaited. Beyond the limit it is
 // added in the order of its pages (import/page_order.h), so its trees still grow page by page. A
 // sorted set is sent once for each of its two orders, with ZBUILD; or with ZADD, if the target
-// refuses that.
+// refuses that. A list is not gathered if the rate is limited.
 //
 // In RDB a stream's groups follow its entries, and a Bloom filter's layout follows its bits. They
 // have to be written first, so the requests for the rest wait in a temporary file.
