@@ -276,16 +276,18 @@ std::string WritesAroundAPause(uint64_t seed, const Rules& rules) {
     story.AddClient(node, &MomentStory::Read, 20'000);
   }
   story.op.Wait(0.2);
-  if (std::string reply = PauseWrites(story, 0, 1500); reply != "+OK\r\n") return reply;
-  const uint64_t paused_us = story.world.now_us();
+  if (std::string reply = PauseWrites(story, 0, 60'000); reply != "+OK\r\n") return reply;
   const size_t first = story.Send(0, {{0, {"mget", "a", "b", "c"}}});
   story.op.Wait(0.8);
   const size_t second = story.Send(1, {{0, {"mget", "a", "b", "c"}}});
-  story.op.Wait(0.2);
-  if (story.calls[first].reply.empty() || story.calls[first].end > paused_us + 500'000)
-    return "a read has waited";
+  story.op.Wait(0.5);
+  const auto has_waited = [](const StoreCall& read) {
+    return read.reply.empty() || read.end > read.start + 500'000;
+  };
+  if (has_waited(story.calls[first]) || has_waited(story.calls[second])) return "a read has waited";
   if (story.calls[first].reply != story.calls[second].reply) return "a write has taken effect";
-  return story.RunFor(0.7);
+  PauseWrites(story, 0, std::nullopt);
+  return story.RunFor(0.3);
 }
 
 std::string NodesRestartDuringAPause(uint64_t seed, const Rules& rules) {

@@ -41,7 +41,7 @@ class SessionLoop {
   size_t waits() const { return waits_; }
 
  private:
-  static constexpr size_t kSessions = 24;
+  static constexpr size_t kSessions = 96;  // so many wait for admission with every seed
 
   std::string DrawCommands() {
     static constexpr const char* kCommands[] = {
@@ -126,7 +126,7 @@ class SessionLoop {
 
 TEST(Sessions, LeaveNoTicketOrLockBehind) {
   size_t waits = 0;
-  const uint64_t seeds = 20;  // in most of them no session has to wait
+  const uint64_t seeds = 10;
   for (uint64_t seed = 1; seed <= seeds; ++seed) {
     SCOPED_TRACE(seed);
     WorldOptions options;
