@@ -18,7 +18,9 @@ FOLDER = pathlib.Path(__file__).resolve().parent / "programs"
 PROGRAMS = {"dramatiq": [sys.executable, FOLDER / "dramatiq_jobs.py"],
             "bottleneck": ["node", FOLDER / "bottleneck_jobs.js"]}
 SERVERS = {"peer": servers.redis_always, "peer-without-log": servers.redis_memory,
-           "one-node": servers.kindred_one, "three-nodes": servers.kindred_three}
+           "one-node": servers.kindred_one, "three-nodes": servers.kindred_three,
+           "three-colocated": lambda folder, keys: servers.kindred_three(
+               folder, keys, "--colocate", "dramatiq b_limiter_")}
 TIMEOUT_SECONDS = 300
 
 
