@@ -1,5 +1,5 @@
 # Conversations of three nodes as readable scripts; README.md says how to read, add and record one.
-add_executable(golden_test batch_test.cc golden_test.cc vnode_generation_test.cc large_script_test.cc second_type_test.cc
+add_executable(golden_test batch_test.cc feed_test.cc golden_test.cc vnode_generation_test.cc large_script_test.cc second_type_test.cc
   frame_test.cc rare_rules_test.cc retry_test.cc transaction_test.cc withheld_test.cc
   conversation.cc names.cc script.cc small_cluster.cc)
 target_compile_definitions(golden_test PRIVATE

@@ -59,10 +59,10 @@ TEST(SabotageSearch, NeedsSeveralSeedsThatPassWithTheRule) {
 // CheckReads needs write skew, which batch_test.cc has. ConfirmOwners, FlushTrees and HeedAnchors
 // have their stories in reaper_test.cc, as has RereadOwners. LocalAcks has its story in
 // sites_test.cc, HeedPolls in settler_test.cc, and StandInActors in stand_in_edits_test.cc. The
-// rules of retries have theirs in golden/retry_test.cc. ForgetShares, QueueLarge, QueueAcrossLoops,
-// CountAfterVerdicts and GiveWay have theirs in golden/transaction_test.cc, AwaitShareReplicas in
-// decisions_test.cc, RunAfterArrival in group_queue_test.cc, and SettlePresent in
-// vnode_generation_test.cc.
+// rules of retries have theirs in golden/retry_test.cc, and those of feeds in golden/feed_test.cc.
+// ForgetShares, QueueLarge, QueueAcrossLoops, CountAfterVerdicts and GiveWay have theirs in
+// golden/transaction_test.cc, AwaitShareReplicas in decisions_test.cc, RunAfterArrival in
+// group_queue_test.cc, and SettlePresent in vnode_generation_test.cc.
 INSTANTIATE_TEST_SUITE_P(
     Rules, Sabotage,
     testing::Values(

@@ -82,18 +82,21 @@ struct Rules {
   Rule mark_known_only = true;  // it is no marker if it would cover a write of unknown outcome
   Rule restore_deltas = true;   // a group that was logged as its changes is whole after a start
   // Collections (value/pages.h, merging/merge_siblings.h).
-  Rule check_pages = true;        // a page counts only with the hash that its parent has
-  Rule void_missed_pages = true;  // a run that has missed a page is repeated with it
-  Rule flush_trees = true;        // a tree that was born before a flush is absent
-  Rule confirm_owners = true;     // a tree is reaped only if a majority's owner does not name it
-  Rule follow_renames = true;     // that owner is the key that the tree's owner page names
-  Rule reread_owners = true;      // both before and after it is asked
-  Rule merge_edits = true;        // siblings of a hash or a set are merged by element
-  Rule stand_in_actors = true;    // a fallback's edit does not cover those that it has forgotten
-  Rule heed_anchors = true;       // a staged tree is reaped only when its anchor is gone
-  Rule watch_sources = true;      // it is committed only if what it was made from is unchanged
-  Rule prune_sources = true;      // its source has no detached pages, which it would count
-  Rule decide_pops = true;        // a blocking pop commits at its client's node
+  Rule check_pages = true;         // a page counts only with the hash that its parent has
+  Rule void_missed_pages = true;   // a run that has missed a page is repeated with it
+  Rule flush_trees = true;         // a tree that was born before a flush is absent
+  Rule confirm_owners = true;      // a tree is reaped only if a majority's owner does not name it
+  Rule follow_renames = true;      // that owner is the key that the tree's owner page names
+  Rule reread_owners = true;       // both before and after it is asked
+  Rule feed_until_settled = true;  // a feed tells of a write again once that is settled
+  Rule feed_undecided = true;      // its final read tells the keys of undecided groups
+  Rule feed_majority = true;       // it has a gap if the feeds of a majority are in doubt
+  Rule merge_edits = true;         // siblings of a hash or a set are merged by element
+  Rule stand_in_actors = true;     // a fallback's edit does not cover those that it has forgotten
+  Rule heed_anchors = true;        // a staged tree is reaped only when its anchor is gone
+  Rule watch_sources = true;       // it is committed only if what it was made from is unchanged
+  Rule prune_sources = true;       // its source has no detached pages, which it would count
+  Rule decide_pops = true;         // a blocking pop commits at its client's node
   // Snapshots (snapshot/cluster_snapshot.h).
   Rule freeze_stores = true;       // nothing becomes durable until all nodes have taken theirs
   Rule snapshot_majority = true;   // each vnode is read from a majority

@@ -48,6 +48,7 @@ Stripes::Stripes(const Settings& settings, Store& store, const Identity& identit
   for (uint32_t i = 0; i < size_; ++i) {
     Stripe& stripe =
         *stripes_.emplace_back(std::make_unique<Stripe>(store, cache_budget_, expiry_column_));
+    stripe.set_key_feed(&key_feed_);
     for (uint8_t db = 0; db < Stripe::kDatabases; ++db)
       stripe.RestoreFlushed(db, identity.flushed[db]);
   }

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "history/write_history.h"
+#include "replica/key_feed.h"
 #include "replica/stripe.h"
 #include "request/settings.h"
 #include "state/identity.h"
@@ -31,6 +32,7 @@ class Stripes {
   Store& store() { return store_; }
   PartRecords& part_records() { return part_records_; }
   WriteHistory& history() { return history_; }
+  KeyFeed& key_feed() { return key_feed_; }
   IndexBacklog& index_backlog() { return index_backlog_; }
 
   // Which loop's links carry the writes of a stripe, its grants and its repairs. Writes to a key
@@ -71,6 +73,7 @@ class Stripes {
   PartRecords part_records_;
   WriteHistory history_;
   IndexBacklog index_backlog_;
+  KeyFeed key_feed_;
   std::atomic<uint32_t> slots_to_split_{kSlots};
   std::vector<std::unique_ptr<Stripe>> stripes_;
 };

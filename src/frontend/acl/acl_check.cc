@@ -72,7 +72,7 @@ bool NamesDatabase(const CommandRow& row, Args args, size_t i) {
 
 // SYNC stands for snapshots, too.
 bool UsesAllDatabases(const CommandRow& row) {
-  return row.name == "flushall" || row.name == "sync";
+  return row.name == "flushall" || row.name == "sync" || row.name == "kindred|feed";
 }
 
 bool UsesSelectedDatabase(const CommandRow& row, Args args) {

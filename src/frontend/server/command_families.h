@@ -44,6 +44,7 @@ std::span<const SessionCommand> PubsubCommands();      // SUBSCRIBE, PUBLISH, PU
 std::span<const SessionCommand> SentinelCommands();    // SENTINEL
 std::span<const SessionCommand> SnapshotCommands();    // KINDRED SNAPSHOT, REPLCONF, SYNC
 std::span<const SessionCommand> ReportCommands();      // KINDRED REPORT
+std::span<const SessionCommand> FeedCommands();        // KINDRED FEED
 std::span<const SessionCommand> SuspensionCommands();  // KINDRED EXPIRY
 std::span<const SessionCommand> SearchCommands();      // FT.*
 

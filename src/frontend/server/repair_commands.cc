@@ -89,6 +89,8 @@ constexpr std::string_view kRepairHelp[] = {
     "RECOVER [FORCE [<node> ...] | KEEP-OLD]",
     "    Tell what is lost with the unreachable nodes. FORCE gives them up for good.",
     "    KEEP-OLD accepts nodes whose data has gone back in time.",
+    "FEED <cursor> [FINAL]",
+    "    Lists the keys that have changed in the cluster since the cursor, which is 0 at first.",
     "EXPIRY [SUSPEND <name> <ms> | RENEW <name> <ms> | RESUME <name>]",
     "    List, begin, extend or end the suspensions of expiry that imports need.",
     "PLACEMENT",

@@ -11,6 +11,7 @@ namespace kindred {
 namespace {
 
 constexpr std::string_view kClientTopic = "client ";
+constexpr std::string_view kKindredTopic = "kindred ";
 constexpr std::string_view kInvalidateTopic = "invalidate ";
 constexpr std::string_view kScriptsTopic = "scripts ";
 
@@ -25,27 +26,35 @@ std::string TextsOfScripts(const Scripts& scripts, std::string_view shas) {
   return texts;
 }
 
-std::optional<std::string> RunForMember(Server& server, std::string_view encoded, Peer from,
+std::optional<std::string> RunForMember(Server& server, std::string_view question, Peer from,
                                         uint64_t now_ms) {
   std::vector<std::string_view> args;
-  ByteReader in(encoded);
+  const std::string_view container = question.substr(0, question.find(' '));
+  ByteReader in(question.substr(container.size() + 1));
   while (in.remaining() > 0) args.push_back(in.Bytes());
   if (!in.ok() || args.size() < 2) return std::nullopt;
   const SessionCommand* const command =
-      server.SessionCommandOf(server.commands().FindSubcommand("client", args[1]));
+      server.SessionCommandOf(server.commands().FindSubcommand(container, args[1]));
   if (command == nullptr || command->for_member == nullptr || !command->row.ArityFits(args.size()))
     return std::nullopt;
   return command->for_member(server, args, from, now_ms);
 }
 
-}  // namespace
-
-std::string ClientQuestion(Args args) {
-  std::string question(kClientTopic);
+std::string QuestionOfCommand(std::string_view topic, Args args) {
+  std::string question(topic);
   ByteWriter out(&question);
   for (const std::string_view arg : args) out.Bytes(arg);
   return question;
 }
+
+bool IsCommandQuestion(std::string_view question) {
+  return question.starts_with(kClientTopic) || question.starts_with(kKindredTopic);
+}
+
+}  // namespace
+
+std::string ClientQuestion(Args args) { return QuestionOfCommand(kClientTopic, args); }
+std::string KindredQuestion(Args args) { return QuestionOfCommand(kKindredTopic, args); }
 
 std::optional<std::string> ScriptsQuestion(const Scripts& scripts, const CommandRow& row,
                                            Args args) {
@@ -70,7 +79,7 @@ void AddAnsweredScripts(const MemberAnswers& answers, Scripts& scripts) {
 }
 
 MemberAnswers UnderstoodAnswers(std::string_view question, const MemberAnswers& answers) {
-  if (!question.starts_with(kClientTopic) && !question.starts_with(kInvalidateTopic) &&
+  if (!IsCommandQuestion(question) && !question.starts_with(kInvalidateTopic) &&
       !question.starts_with(kScriptsTopic))
     return answers;
   MemberAnswers understood;
@@ -83,8 +92,8 @@ MemberAnswers UnderstoodAnswers(std::string_view question, const MemberAnswers& 
 std::string Server::AnswerMember(std::string_view question, Peer from, uint64_t now_ms) {
   if (question.starts_with("report ")) return Report(question, now_ms);
   std::optional<std::string> answer;
-  if (question.starts_with(kClientTopic)) {
-    answer = RunForMember(*this, question.substr(kClientTopic.size()), from, now_ms);
+  if (IsCommandQuestion(question)) {
+    answer = RunForMember(*this, question, from, now_ms);
   } else if (question.starts_with(kInvalidateTopic)) {
     answer = tracking_.OnBatch(from, question.substr(kInvalidateTopic.size()), now_ms);
     // A node that stops reports no target as gone. They are lost with its link.

@@ -2,12 +2,13 @@
 // ReportTell:
 //
 //   "client " bytes(argument)*   a CLIENT command (SessionCommand::for_member)
+//   "kindred " bytes(argument)*  the same for a KINDRED command
 //   "invalidate " batch          clients/remote_redirects.h
 //   "scripts " bytes(sha)*       answered with bytes(text)* of those that are known
 //   "report " ...                session/node_report.h
 //   any other text               a type of CLIENT LIST (empty: any), for the named clients
 //
-// The answers to the first three begin with "+". One without that means that the member has not
+// The answers to the first four begin with "+". One without that means that the member has not
 // understood the question.
 //
 // Any thread.
@@ -32,6 +33,7 @@ class Server;
 using MemberAnswers = std::map<Peer, std::string>;
 
 std::string ClientQuestion(Args args);
+std::string KindredQuestion(Args args);
 // For the scripts that the command names by their SHA-1 and this node lacks, if any.
 std::optional<std::string> ScriptsQuestion(const Scripts& scripts, const CommandRow& row,
                                            Args args);

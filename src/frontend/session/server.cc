@@ -572,6 +572,7 @@ void Server::OnSecond(uint64_t now_ms) {
   tracking_.OnSecond();
   statistics_.OnSecond(now_ms);
   audit_log_.OnSecond(now_ms);
+  shared_.stripes().key_feed().EndIfUnread(now_ms);
   slot_maps_.Update(*shared_.cluster().view());  // Clients may read it at other nodes.
   const bool was_filling = Load(filling_since_ms_) != 0, is_filling = IsFilling(shared_);
   if (is_filling != was_filling) filling_since_ms_ = is_filling ? now_ms : 0;

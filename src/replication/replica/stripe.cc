@@ -12,6 +12,7 @@
 #include "base/hash.h"
 #include "base/prefetch.h"
 #include "causal/collection_head.h"
+#include "replica/key_feed.h"
 #include "replica/stored_entries.h"
 #include "replica/stored_group.h"
 #include "store/header.h"
@@ -308,6 +309,7 @@ uint64_t Stripe::WriteAll(std::span<Writing> all) {
 void Stripe::Shown(CachedRecord& entry, Record&& next, uint64_t sequence) {
   if (next.versions.size() > std::max<size_t>(entry.record.versions.size(), 1)) ++siblings_added_;
   watched_.OnRecord(entry.key(), next);
+  if (key_feed_ != nullptr) key_feed_->OnRecord(entry.key(), entry.record, next);
   if (!is_alone_) taken_writes_.OnRecord(entry.key(), entry.record, next);
   entry.sequence = entry.logged_sequence = sequence;
   if (std::exchange(entry.logged, nullptr) != nullptr && !uncommitted_.empty())

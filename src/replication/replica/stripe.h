@@ -50,6 +50,8 @@
 
 namespace kindred {
 
+class KeyFeed;
+
 class Stripe {
  public:
   static constexpr size_t kDatabases = kindred::kDatabases;
@@ -80,6 +82,7 @@ class Stripe {
   // Find for a key whose record is known as it was in the store when `sequence` was durable.
   // Null also if it may have changed since, or `bytes` lack a body that it needs.
   CachedRecord* FindAsOf(uint64_t sequence, const std::string& key, std::string_view bytes);
+  void set_key_feed(KeyFeed* feed) { key_feed_ = feed; }  // It outlives the stripe.
   WatchedKeys& watched() { return watched_; }
   TakenWrites& taken_writes() { return taken_writes_; }
   StaleKeys& stale() { return stale_; }
@@ -330,6 +333,7 @@ class Stripe {
   bool was_absent_ = false;  // the key that FindUnlocking has last asked the store for
   Loads loads_;
   WatchedKeys watched_;
+  KeyFeed* key_feed_ = nullptr;
   TakenWrites taken_writes_;
   uint64_t found_at_hand_ = 0;
   uint64_t siblings_added_ = 0;
