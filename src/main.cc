@@ -225,7 +225,9 @@ bool RefusesAddress(const std::string& path, std::string_view more = {}) {
   return true;
 }
 
-constexpr const char* kLiveExportGroup = "To a running Redis";
+constexpr const char* kPauseWritersText =
+    "At Ctrl-C, pause the source's writers, and leave them disconnected and refused";
+constexpr const char* kLiveExportGroup = "To a running Redis, Redis Cluster or Kindred";
 
 void AddLiveExportOptions(CLI::App* app, LiveExportOptions* options) {
   const auto flag = [app](const std::string& name, bool& value, const std::string& text) {
@@ -234,8 +236,13 @@ void AddLiveExportOptions(CLI::App* app, LiveExportOptions* options) {
   flag("--follow", options->follow,
        "Keep it up to date; stop the cluster's clients, then press Ctrl-C to finish");
   flag("--verify", options->verify,
-       "Only compare both sides; with --follow or --replace, after the last copy");
+       "Only compare both sides; with --follow, --replace or --update, after the copy");
   flag("--replace", options->replace, "Delete all its keys and functions first");
+  flag("--update", options->update,
+       "Keep what it has, and write or delete only the keys and functions that differ");
+  flag("--pause-writers", options->pause_writers, kPauseWritersText);
+  app->get_option("--update")->excludes("--replace");
+  app->get_option("--pause-writers")->needs("--follow");
   app->add_flag("--skip-unknown", options->skip_unknown,
                 "Finish without what the target, or the version of --redis, cannot hold");
   AddUrlTlsOptions(app, "target", kLiveExportGroup, options->target_tls);
@@ -274,7 +281,9 @@ void AddLiveImportOptions(CLI::App* app, LiveImportOptions* options) {
        "Finish an interrupted --follow whose source is gone, and keep what was copied");
   flag("--scan", options->scan,
        "Use SCAN and DUMP instead of PSYNC; exact only if nobody writes meanwhile");
+  flag("--pause-writers", options->pause_writers, kPauseWritersText);
   app->get_option("--replace")->needs("--follow");
+  app->get_option("--pause-writers")->needs("--follow");
   AddUrlTlsOptions(app, "source", kLiveImportGroup, options->source_tls);
 }
 

@@ -9,7 +9,7 @@ set(KINDRED_SIDE_BY_SIDE
   redis_compat_node_1 redis_compat_reference redis_compat_running
   disasters tls peer_tls blocking remove_dead roster sites succession clock forgetting expired_events
   colocation watch repair scripts unblocking load_balancer
-  outage founding import live_export live_import live_import_sources local join acl acl_databases audit metrics
+  outage founding import live_export live_import live_import_sources switch_over local join acl acl_databases audit metrics
   collection_conflicts reclaim value_log rest undecodable disk_faults export sentinel majority gossip
   json_and_bloom search_twin search_schema index_rebuild search_cluster search_definitions redis_compat_search s3 migrate valkey_server_commands
   s3_providers restore replica_roles redis_version

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """The lag of `kindred export --follow` from three nodes to a Redis or Valkey (PEER in the
-environment). It prints a table.
+environment), and the pause of a switch-over in both directions. It prints two tables.
 
 The lag is the time from the reply to a write until the target shows that write. All is on the
 loopback address, and is gone when the script ends.
@@ -8,10 +8,13 @@ loopback address, and is gone when the script ends.
 
 import argparse
 import concurrent.futures
+import contextlib
 import os
+import re
 import signal
 import statistics
 import sys
+import threading
 import time
 
 sys.dont_write_bytecode = True
@@ -19,7 +22,7 @@ from disk import head, row  # noqa: E402
 from leases import load  # noqa: E402
 from servers import Peer, kindred  # noqa: E402
 from transfers import SECONDS_MAX, seconds_of, start_peer  # noqa: E402
-from live_import import Export, run_all  # noqa: E402
+from live_import import Export, Import, Transfer, run_all  # noqa: E402
 
 PROBE_EVERY_S = 0.01
 
@@ -46,41 +49,72 @@ def measure_lag(name: str, cluster: kindred.Cluster, peer: Peer,
     row(name, f"{writes.result()['rate']:,.0f}", f"{statistics.median(lags):.2f}", f"{max(lags):.2f}")
 
 
+def until_it_says(transfer: Transfer, text: str) -> float:
+    return seconds_of(lambda: kindred.wait_until(
+        lambda: text in transfer.log_text() or transfer.process.poll() is not None, SECONDS_MAX))
+
+
+def measure_pause(name: str, source: kindred.Server, transfer: Transfer, keys: int,
+                  busy: list[tuple]) -> None:
+    """A client writes 20 strings and the `busy` commands every 10 ms, until it is disconnected."""
+    def write() -> None:
+        with contextlib.suppress(OSError, EOFError), source.client(timeout=SECONDS_MAX) as client:
+            for turn in range(100 * SECONDS_MAX):
+                client.pipeline([*(("set", f"new:{(20 * turn + i) % keys}", turn) for i in range(20)),
+                                 *busy])
+                time.sleep(0.01)
+
+    writer = threading.Thread(target=write, daemon=True)
+    writer.start()
+    copy_s = until_it_says(transfer, "following")
+    time.sleep(2)
+    transfer.signal(signal.SIGINT)
+    until_it_says(transfer, "switched over")
+    said = transfer.ends(0).log_text()
+    writer.join()
+    row(name, f"{copy_s:.1f}", re.findall(r"pause will take about (\d+)", said)[0],
+        re.findall(r"paused for ([\d.]+)", said)[0])
+
+
 def measure(folder: str, options: argparse.Namespace) -> None:
-    def until_it_says(text: str) -> float:
-        return seconds_of(lambda: kindred.wait_until(
-            lambda: text in export.log_text() or export.process.poll() is not None, SECONDS_MAX))
+    def add_large_keys() -> None:
+        for first in range(0, options.members, 1000):
+            some = range(first, first + 1000)
+            run_all(cluster[0], ("zadd", "ranks", *(x for n in some for x in (n, f"member:{n:012}"))),
+                    ("rpush", "queue", *(f"{n:0100}" for n in some)))
+
+    def allow_writes() -> None:
+        for server in (*cluster, peer):
+            run_all(server, ("config", "set", "min-replicas-to-write", 0))
 
     peer = start_peer(folder, "peer")
     cluster = kindred.Cluster(folder, 3, ("--threads", max(1, (os.cpu_count() or 1) // 3))).start()
     load(cluster.servers, "set", 16, options.keys, "--fill")
-    export = Export(folder, cluster[0], peer, "--follow", "--verify")
-    copy_s = until_it_says("following")
+    export = Export(folder, cluster[0], peer, "--follow")
+    until_it_says(export, "following")
     head(f"SET on {options.keys:,} keys", "writes/s", "median lag, s", "longest, s")
-    measure_lag("one database", cluster, peer, options)
-    for first in range(0, options.members, 1000):
-        run_all(cluster[0], ("zadd", "ranks", *(word for n in range(first, first + 1000)
-                                               for word in (n, f"member:{n:012}"))))
+    measure_lag("alone", cluster, peer, options)
+    add_large_keys()
     measure_lag(f"beside a busy sorted set of {options.members:,}", cluster, peer, options)
-    run_all(cluster[0], ("del", "ranks"))
-    for databases in (4, 16):
-        for db in range(1, databases):
-            run_all(cluster[0], ("select", db), ("set", "key", 1))
-        kindred.wait_until(lambda: len(kindred.info(peer, "keyspace")) == databases, SECONDS_MAX)
-        measure_lag(f"{databases} databases in use", cluster, peer, options)
-    export.signal(signal.SIGINT)
-    last_s, verify_s = until_it_says("verifying"), until_it_says("switched over")
-    export.ends(0)
-    print(f"\nSeconds: {copy_s:.1f} for the first copy, {last_s:.1f} for the switch-over, "
-          f"and {verify_s:.1f} more for --verify")
+    export.kill()
+    print()
+    head("switch-over", "first copy, s", "estimate, s", "pause, s")
+    flags = ("--follow", "--replace", "--pause-writers")
+    busy = [("zincrby", "ranks", 1, "busy"), ("rpush", "queue", "busy"), ("lpop", "queue")]
+    for name, commands in (("export", []), ("export, busy large keys", busy)):
+        run_all(peer, ("flushall",))
+        measure_pause(name, cluster[1], Export(folder, cluster[0], peer, *flags), options.keys, commands)
+        allow_writes()
+    measure_pause("import, busy large keys", peer, Import(folder, peer, cluster[0], *flags),
+                  options.keys, busy)
 
 
 def main() -> None:
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # which ends the servers
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.ArgumentDefaultsHelpFormatter)
-    parser.add_argument("--keys", type=int, default=100_000, help="strings")
-    parser.add_argument("--members", type=int, default=300_000, help="of the sorted set")
+    parser.add_argument("--keys", type=int, default=400_000, help="strings")
+    parser.add_argument("--members", type=int, default=300_000, help="of the sorted set and the list")
     parser.add_argument("--rate", type=int, default=5000, help="writes per second")
     parser.add_argument("--seconds", type=float, default=10.0, help="of each row")
     options = parser.parse_args()

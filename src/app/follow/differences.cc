@@ -28,10 +28,9 @@ std::string_view DifferenceOf(const KeyFingerprint& source, const KeyFingerprint
   return source.expiry_ms != target.expiry_ms ? "has another expiry time" : "";
 }
 
-Differences::Differences(RetryingClient& target, Reporter& reporter, uint64_t bytes_per_s,
-                         IsCancelled is_cancelled, IsSkipped is_skipped)
-    : target_(target),
-      reporter_(reporter),
+Differences::Differences(Reporter& reporter, uint64_t bytes_per_s, IsCancelled is_cancelled,
+                         IsSkipped is_skipped)
+    : reporter_(reporter),
       limiter_(bytes_per_s),
       is_cancelled_(std::move(is_cancelled)),
       is_skipped_(std::move(is_skipped)) {}
@@ -44,14 +43,14 @@ void Differences::CompareLibraries(Libraries of_source, Libraries of_target) {
   }
 }
 
-absl::Status Differences::CompareKeys(RetryingClient& source, int64_t db,
+absl::Status Differences::CompareKeys(RetryingClient& source, RetryingClient& target, int64_t db,
                                       std::vector<std::string> keys, ExpiryDetail detail) {
   compared_ += std::ssize(keys);
   for (int rereads = 0; !keys.empty(); ++rereads) {
     if (rereads > 0) PauseBeforeReread();
     const auto originals = FingerprintKeys(source, db, keys, detail);
     if (!originals.ok()) return originals.status();
-    const auto copies = FingerprintKeys(target_, db, keys, detail);
+    const auto copies = FingerprintKeys(target, db, keys, detail);
     if (!copies.ok()) return copies.status();
     std::vector<std::string> differing;
     for (size_t i = 0; i < keys.size(); ++i) {
@@ -70,10 +69,11 @@ absl::Status Differences::CompareKeys(RetryingClient& source, int64_t db,
   return absl::OkStatus();
 }
 
-absl::Status Differences::CheckExtraKeys(int64_t db, const std::vector<std::string>& keys) {
+absl::Status Differences::CheckExtraKeys(RetryingClient& target, int64_t db,
+                                         const std::vector<std::string>& keys) {
   if (keys.empty()) return absl::OkStatus();
   PauseBeforeReread();
-  const auto copies = FingerprintKeys(target_, db, keys, {.exact_times = true, .of_fields = true});
+  const auto copies = FingerprintKeys(target, db, keys, {.exact_times = true, .of_fields = true});
   if (!copies.ok()) return copies.status();
   for (size_t i = 0; i < keys.size(); ++i) {
     const KeyFingerprint& copy = (*copies)[i];

@@ -22,15 +22,16 @@ class Differences {
   using Libraries = std::map<std::string, std::string>;
   using IsSkipped = std::function<bool(int64_t db, const std::string& key, std::string_view type)>;
 
-  // The references outlive it.
-  Differences(RetryingClient& target, Reporter& reporter, uint64_t bytes_per_s,
-              IsCancelled is_cancelled, IsSkipped is_skipped);
+  // `reporter` outlives it.
+  Differences(Reporter& reporter, uint64_t bytes_per_s, IsCancelled is_cancelled,
+              IsSkipped is_skipped);
 
   void CompareLibraries(Libraries of_source, Libraries of_target);
-  absl::Status CompareKeys(RetryingClient& source, int64_t db, std::vector<std::string> keys,
-                           ExpiryDetail detail);
+  absl::Status CompareKeys(RetryingClient& source, RetryingClient& target, int64_t db,
+                           std::vector<std::string> keys, ExpiryDetail detail);
   // For keys that the source lacks. REQUIRES: the target is a Kindred
-  absl::Status CheckExtraKeys(int64_t db, const std::vector<std::string>& keys);
+  absl::Status CheckExtraKeys(RetryingClient& target, int64_t db,
+                              const std::vector<std::string>& keys);
   void ReportKey(int64_t db, std::string_view key, std::string_view difference);
 
   // An error if there were any.
@@ -42,7 +43,6 @@ class Differences {
   void PauseBeforeReread() const;
   void Report(const std::string& difference);
 
-  RetryingClient& target_;
   Reporter& reporter_;
   RateLimiter limiter_;
   const IsCancelled is_cancelled_;

@@ -1,14 +1,17 @@
 #include "follow/live_import.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "fmt/format.h"
 #include "follow/import_state.h"
+#include "follow/left_behind.h"
 #include "follow/source_identity.h"
 #include "follow/stop_requests.h"
 #include "follow/supervisor.h"
 #include "follow/verify.h"
+#include "follow/writer_pause.h"
 #include "import/expiry_suspension.h"
 #include "tools/interrupt.h"
 
@@ -68,10 +71,12 @@ class LiveImport {
           "finish it with that release's `kindred import`, or start over with --follow --replace");
     }
     if (options_.finish) return FinishWithoutSource();
-    absl::Status status = CheckSource();
+    absl::Status status = CheckTakesWrites(target_);
+    if (status.ok()) status = CheckSource();
     if (!status.ok()) return status;
     if (state_ != kStateFinishing) status = Import();
     if (status.ok() && settings_.follows) status = Finish();
+    pause_.reset();
     if (!state_.empty()) reporter_.Say(kPausedAdvice);
     return status.ok() && options_.verify ? Verify() : status;
   }
@@ -120,6 +125,7 @@ class LiveImport {
     auto masters = source_.Survey();
     while (masters.ok()) {
       absl::Status status = ImportFrom(*masters);
+      if (!status.ok()) pause_.reset();
       if (suspension_.has_lapsed() && StopRequests() == 0) {
         masters = source_.Survey();
         continue;
@@ -148,8 +154,10 @@ class LiveImport {
 
   absl::Status ImportFrom(const SourceMasters& masters) {
     WarnIfCutOff(masters);
-    absl::Status status = settings_.follows ? TakeTarget(masters) : absl::OkStatus();
+    absl::Status status = options_.pause_writers ? CheckCanPause(masters) : absl::OkStatus();
+    if (status.ok() && settings_.follows) status = TakeTarget(masters);
     if (status.ok()) status = Supervise(masters);
+    if (status.ok()) SayWhatIsLeftBehind();
     if (!status.ok() || !SuspendsExpiry()) return status;
     const auto has_lasted = suspension_.Renew();
     if (has_lasted.value_or(true)) return has_lasted.status();
@@ -164,13 +172,68 @@ class LiveImport {
     absl::Status status = supervisor.WaitUntilCopied(stops);
     if (!status.ok()) return status;
     if (options_.follow) {
-      reporter_.Say("following; to switch over, stop all writes to the source and press Ctrl-C");
+      SayWhatIsLeftBehind();
+      reporter_.Say(FollowingText(options_.pause_writers));
       status = supervisor.WaitUntilEnded(stops);
       if (!absl::IsCancelled(status) || StopRequests() != 1) return status;
       heeded_requests_ = 1;
       reporter_.Say("applying the last writes; another Ctrl-C pauses the import");
     }
+    if (options_.pause_writers) return CatchUpWithPause(supervisor);
     return supervisor.WaitUntilCaughtUp(/*needs_quiet=*/options_.follow, is_interrupted_);
+  }
+
+  WriterPause::Source WritersOf(const SourceMasters& masters) const {
+    WriterPause::Source writers;
+    for (const SourceMaster& master : masters) {
+      writers.servers.push_back(
+          {fmt::format("{}:{}", master.address.host, master.address.port),
+           [this, address = master.address] { return source_.Connect(address); }});
+    }
+    return writers;
+  }
+
+  absl::Status CheckCanPause(const SourceMasters& masters) const {
+    if (masters.front().is_replica && !masters.front().is_in_cluster)
+      return absl::FailedPreconditionError("--pause-writers needs the master as the source");
+    return WriterPause::Check(WritersOf(masters));
+  }
+
+  // A backlog is worked off before the pause. A scan gains nothing by that, nor by being repeated.
+  absl::Status CatchUpWithPause(Supervisor& supervisor) {
+    const auto catch_up = [&] {
+      return supervisor.WaitUntilCaughtUp(/*needs_quiet=*/false, is_interrupted_);
+    };
+    absl::Status status = settings_.scans ? absl::OkStatus() : catch_up();
+    if (!status.ok()) return status;
+    const auto masters = source_.Survey();
+    if (!masters.ok()) return masters.status();
+    reporter_.Say("the pause will take " + AboutSeconds(supervisor.CatchUpMs()));
+    pause_.emplace(WritersOf(*masters), [this](std::string_view line) { reporter_.Say(line); });
+    status = pause_->Pause();
+    if (status.ok() && !settings_.scans) status = catch_up();
+    if (status.ok()) status = pause_->Refuse();
+    source_.Disconnect();
+    if (status.ok()) status = catch_up();
+    if (!status.ok()) return status;
+    const auto after = source_.Survey();
+    if (!after.ok()) return after.status();
+    // A master that has restarted or taken over does not refuse writes.
+    if (std::ranges::equal(*masters, *after, {}, &SourceMaster::run_id, &SourceMaster::run_id))
+      return status;
+    return absl::CancelledError("a master of the source has changed during the pause");
+  }
+
+  // An import goes on without this.
+  void SayWhatIsLeftBehind() {
+    const auto masters = source_.Survey();
+    if (!masters.ok()) return;
+    RetryingClient master([&] { return source_.Connect(masters->front().address); },
+                          is_interrupted_);
+    master.SetRetries(false).IgnoreError();  // Nothing is queued that could fail.
+    for (const std::string& line :
+         NameWhatIsLeftBehind(master, target_).value_or(std::vector<std::string>()))
+      reporter_.Say(line);
   }
 
   // Each scan copies every key again, with its time.
@@ -222,6 +285,8 @@ class LiveImport {
 
   absl::Status Finish() {
     absl::Status status = SetState(kStateFinishing);
+    // From here on a second run follows no more writes, so the source must not take any.
+    if (pause_.has_value()) pause_->Keep();
     if (status.ok()) status = suspension_.End();
     if (status.ok()) status = SetState("");
     if (status.ok())
@@ -244,6 +309,7 @@ class LiveImport {
   ExpirySuspension suspension_;
   ShardSettings settings_;
   std::string state_;  // in the target
+  std::optional<WriterPause> pause_;
 };
 
 absl::Status ImportLive(const LiveImportOptions& options, Reporter& reporter) {

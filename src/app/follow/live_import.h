@@ -22,6 +22,7 @@ struct LiveImportOptions : ImportOptions {
   bool replace = false;  // --follow may delete what the target holds
   bool finish = false;   // switch over without the source
   bool scan = false;
+  bool pause_writers = false;
 };
 
 // Returns the exit code.

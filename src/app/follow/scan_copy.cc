@@ -173,9 +173,11 @@ absl::Status CopyByScan(Shard& shard, RetryingClient& target) {
     status.keys = 0;
     ++status.scans_begun;
   });
+  const uint64_t began_ms = SteadyTimeMs();
   if (absl::Status copied = ScanPass(shard, target).Run(); !copied.ok())
     return WithSkipHint(copied);
-  shard.Update([](ShardStatus& status) {
+  shard.Update([began_ms](ShardStatus& status) {
+    status.scan_ms = SteadyTimeMs() - began_ms;
     if (status.last_whole_scan == 0)
       status.notes.push_back(fmt::format("copied {} keys", status.keys));
     status.phase = ShardStatus::Phase::kScanning;

@@ -29,6 +29,7 @@ struct ShardStatus {
   int64_t written_offset = 0;  // of the last write that an expiry cannot explain
   uint64_t scans_begun = 0;
   uint64_t last_whole_scan = 0;
+  uint64_t scan_ms = 0;            // that it took
   std::vector<std::string> notes;  // for the user, not yet printed
   bool has_ended = false;
   absl::Status result;  // Aborted: the source has been resharded

@@ -67,8 +67,8 @@ std::map<int64_t, int64_t> KeysByDatabase(std::string_view info) {
   return databases;
 }
 
-RedisSource::RedisSource(RedisUrl url, TlsOptions tls)
-    : url_(std::move(url)), tls_(std::move(tls)), nodes_{url_.address} {}
+RedisSource::RedisSource(RedisUrl url, TlsOptions tls, std::string role)
+    : url_(std::move(url)), tls_(std::move(tls)), role_(std::move(role)), nodes_{url_.address} {}
 
 absl::StatusOr<RedisClient> RedisSource::Connect(const HostAndPort& address) const {
   return Connect(address, kSourceTimeoutMs);
@@ -99,7 +99,7 @@ absl::StatusOr<SourceMasters> RedisSource::Survey() {
     std::rotate(nodes_.begin(), nodes_.begin() + 1, nodes_.end());
     masters = SurveyAt(nodes_.front());
   }
-  if (!masters.ok()) return WithUrlOptions(masters.status(), "source");
+  if (!masters.ok()) return WithUrlOptions(masters.status(), role_);
   return masters;
 }
 
@@ -124,12 +124,11 @@ absl::StatusOr<SourceMasters> RedisSource::SurveyAt(HostAndPort node) {
   if (!reply.ok()) return reply.status();
   const std::string_view info = StringIn(**reply);
   if (FieldOf(info, "redis_mode") == "sentinel" || FieldOf(info, "server_mode") == "sentinel") {
-    return absl::FailedPreconditionError("the source is a Sentinel: name its master");
+    return absl::FailedPreconditionError("the " + role_ + " is a Sentinel: name its master");
   }
   // It could be the target itself.
-  if (!FieldOf(info, "kindred_version").empty()) {
-    return absl::FailedPreconditionError(
-        "the source is a Kindred: use `kindred backup` and `kindred restore`");
+  if (role_ == "source" && !FieldOf(info, "kindred_version").empty()) {
+    return absl::FailedPreconditionError("the source is a Kindred: copy it with `kindred export`");
   }
   if (NumberOf(info, "cluster_enabled") == 0) {
     SourceMaster master{node, SlotSet().set()};
@@ -139,10 +138,10 @@ absl::StatusOr<SourceMasters> RedisSource::SurveyAt(HostAndPort node) {
   const auto ranges = Ask(node, {"CLUSTER", "SLOTS"});
   if (!ranges.ok()) return ranges.status();
   SourceMasters masters = ReadSlots(**ranges, node);
-  if (masters.empty()) return absl::UnavailableError("the source cluster serves no slots");
+  if (masters.empty()) return absl::UnavailableError("the " + role_ + " cluster serves no slots");
   if (masters.size() > kSourceMastersMax) {
     return absl::OutOfRangeError(
-        fmt::format("the source has more than {} masters", kSourceMastersMax));
+        fmt::format("the {} has more than {} masters", role_, kSourceMastersMax));
   }
   for (SourceMaster& master : masters) {
     const auto its_info = Ask(master.address, {"INFO"});

@@ -48,12 +48,15 @@ std::map<int64_t, int64_t> KeysByDatabase(std::string_view info);
 
 class RedisSource {
  public:
-  RedisSource(RedisUrl url, TlsOptions tls);
+  // An export finds the masters of its "target" in the same way.
+  RedisSource(RedisUrl url, TlsOptions tls, std::string role = "source");
 
   absl::StatusOr<RedisClient> Connect(const HostAndPort& address) const;
 
   // Asks any node that it has heard of. The result is not empty.
   absl::StatusOr<SourceMasters> Survey();
+  // After the servers have closed the connections.
+  void Disconnect() { clients_.clear(); }
 
   // The offset of the master that `replica` follows, directly or through other replicas. Nothing if
   // that master cannot be asked.
@@ -67,6 +70,7 @@ class RedisSource {
 
   const RedisUrl url_;
   const TlsOptions tls_;
+  const std::string role_;
   std::vector<HostAndPort> nodes_;  // the one that answered last comes first
   std::map<std::pair<std::string, int>, RedisClient> clients_;
 };

@@ -5,6 +5,7 @@
 
 #include "fmt/format.h"
 #include "follow/shard_import.h"
+#include "follow/writer_pause.h"
 #include "system/wall_clock.h"
 
 namespace kindred {
@@ -220,26 +221,39 @@ void Supervisor::ShowCopy() {
                          fmt::format("{} keys copied", keys));
 }
 
+// A scan may have just begun, and a whole one must follow it.
+uint64_t Supervisor::CatchUpMs() const {
+  uint64_t longest_ms = 0;
+  for (const Worker& worker : workers_) {
+    if (worker.status.phase == ShardPhase::kScanning) {
+      longest_ms = std::max(longest_ms, 2 * worker.status.scan_ms + kQuietMs);
+    } else if (!worker.unapplied.empty()) {
+      longest_ms = std::max(longest_ms, SteadyTimeMs() - worker.unapplied.front().time_ms);
+    }
+  }
+  return longest_ms;
+}
+
 void Supervisor::ShowLag() {
   int64_t lag_bytes = 0;
-  uint64_t lag_ms = 0, writes = 0, keys = 0, scans = 0;
+  uint64_t writes = 0, keys = 0, scans = 0;
   for (const Worker& worker : workers_) {
     writes += worker.status.writes;
     keys += worker.status.keys;
     scans = std::max(scans, worker.status.scans_begun);
     if (worker.unapplied.empty()) continue;
     lag_bytes += worker.unapplied.back().offset - worker.status.applied_offset;
-    lag_ms = std::max(lag_ms, SteadyTimeMs() - worker.unapplied.front().time_ms);
   }
   if (std::ranges::any_of(masters_, [](const SourceMaster& master) { return !master.offset; })) {
     reporter_.ShowState("lag unknown: the source does not answer");
   } else if (std::ranges::any_of(masters_, &SourceMaster::is_cut_off)) {
     reporter_.ShowState("lag unknown: the link of the source to its master is down");
   } else if (AnyIs(ShardPhase::kScanning)) {
-    reporter_.ShowState(fmt::format("scan {}, {} keys copied", scans, keys));
+    reporter_.ShowState(fmt::format("scan {}, {} keys copied; a switch-over would take {}", scans,
+                                    keys, AboutSeconds(CatchUpMs())));
   } else {
     reporter_.ShowState(fmt::format("lag {} bytes, {:.1f} s; {} writes applied", lag_bytes,
-                                    static_cast<double>(lag_ms) / 1000, writes));
+                                    static_cast<double>(CatchUpMs()) / 1000, writes));
   }
 }
 

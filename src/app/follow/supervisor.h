@@ -33,6 +33,8 @@ class Supervisor {
   // still write to the source. So it is if the source is a replica that may lack writes of its
   // master.
   absl::Status WaitUntilCaughtUp(bool needs_quiet, const IsCancelled& is_interrupted);
+  // How long that would take now, if nobody wrote.
+  uint64_t CatchUpMs() const;
 
  private:
   struct Sample {

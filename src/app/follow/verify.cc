@@ -32,7 +32,7 @@ class SideBySide {
         settings_(settings),
         reporter_(reporter),
         target_(settings.connect_target, settings.is_cancelled, kPatient),
-        differences_(target_, reporter, settings.bytes_per_s, settings.is_cancelled,
+        differences_(reporter, settings.bytes_per_s, settings.is_cancelled,
                      [&settings](int64_t, const std::string&, std::string_view type) {
                        return settings.skip_unknown && !KindOfType(type).has_value();
                      }) {
@@ -82,7 +82,7 @@ class SideBySide {
     for (const int64_t db : *databases) {
       absl::Status status = ScanDatabase(master, db, [&](std::vector<std::string>& keys) {
         ShowProgress();
-        return differences_.CompareKeys(master, db, std::move(keys), *detail);
+        return differences_.CompareKeys(master, target_, db, std::move(keys), *detail);
       });
       if (!status.ok()) return status;
     }
@@ -95,7 +95,7 @@ class SideBySide {
     for (size_t i = 0; i < masters_.size(); ++i) {
       const auto extra = KeysMissingAt(clients_[i], masters_[i].slots, db, keys);
       if (!extra.ok()) return extra.status();
-      if (absl::Status status = differences_.CheckExtraKeys(db, *extra); !status.ok())
+      if (absl::Status status = differences_.CheckExtraKeys(target_, db, *extra); !status.ok())
         return status;
     }
     return absl::OkStatus();

@@ -86,7 +86,12 @@ bool IsRejection(std::string_view error) {
 bool IsTransientError(std::string_view error, RetryingClient::RetryPolicy retry_policy) {
   constexpr std::string_view kCodes[] = {"NOQUORUM", "TRYAGAIN",   "LOADING",
                                          "BUSY ",    "NOREPLICAS", "CLUSTERDOWN"};
-  constexpr std::string_view kLastingCodes[] = {"MASTERDOWN", "NOMASTERLINK", "MISCONF", "OOM",
+  constexpr std::string_view kLastingCodes[] = {"MASTERDOWN",
+                                                "NOMASTERLINK",
+                                                "MOVED ",
+                                                "ASK ",
+                                                "MISCONF",
+                                                "OOM",
                                                 "ERR max number of clients"};
   const auto begins = [error](std::string_view code) { return error.starts_with(code); };
   return std::ranges::any_of(kCodes, begins) ||

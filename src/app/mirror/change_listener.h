@@ -1,7 +1,7 @@
-// Learns what changes in the source, as a client with CLIENT TRACKING in broadcast mode. An
-// invalidation names no database, so the listener also polls which databases have keys.
+// Learns which keys change in the source, from KINDRED FEED (node/feed_reading.h). Its cursor
+// outlasts its connection, and is good at any node.
 //
-// It has a thread for each of the two; one lock. Times are those of SteadyTimeMs.
+// It has a thread; one lock. Times are those of SteadyTimeMs.
 #ifndef KINDRED_MIRROR_CHANGE_LISTENER_H_
 #define KINDRED_MIRROR_CHANGE_LISTENER_H_
 
@@ -18,31 +18,36 @@
 namespace kindred {
 
 struct SourceChanges {
-  std::vector<std::string> names;
-  uint64_t until_ms = 0;           // with these, all names from before this time have been taken
+  std::vector<DatabaseKey> keys;
+  uint64_t until_ms = 0;           // with these, all keys from before this time have been taken
   std::optional<uint64_t> gap_ms;  // since then, changes may have been missed
-  DatabaseSet databases;           // that have had keys
+  bool is_gap_open = false;        // and still are
 };
 
 class ChangeListener {
  public:
   ChangeListener(SourceCluster& source, TaskGroup& tasks);
 
-  // Changes are heard from its return on. A broken connection then fails the task group.
+  // Changes are heard from its return on.
   absl::Status Start();
-  SourceChanges Take(size_t names_max);
+  SourceChanges Take(size_t keys_max);
+  // `until_ms` passes the present only after a final read, which also tells the writes that are
+  // still on their way to the replicas.
+  void RequestMarker();
 
  private:
-  absl::Status Listen(RedisClient& subscriber);
-  absl::Status PollDatabases();
+  // True: there is more to be read at once.
+  absl::StatusOr<bool> Poll();
 
-  SourceCluster& source_;
   TaskGroup& tasks_;
-  RetryingClient poller_;
+  RetryingClient client_;  // These two belong to its thread, once that runs.
+  std::string cursor_ = "0";
   Mutex mutex_;
   ChangeQueue queue_ GUARDED_BY(mutex_);
   uint64_t heard_until_ms_ GUARDED_BY(mutex_);
-  DatabaseSet databases_ GUARDED_BY(mutex_);  // The polling thread may read it without the lock.
+  bool is_gap_open_ GUARDED_BY(mutex_) = false;
+  uint64_t markers_requested_ GUARDED_BY(mutex_) = 0;
+  uint64_t markers_read_ GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace kindred

@@ -1,4 +1,4 @@
-// The names of the keys that have changed and are not copied yet, oldest first. A name waits only
+// The keys that have changed and are not copied yet, oldest first. A key waits only
 // once, so a busy key takes no more turns than any other. A gap means that unknown keys may have
 // changed. A plain value.
 #ifndef KINDRED_MIRROR_CHANGE_QUEUE_H_
@@ -16,6 +16,8 @@
 
 namespace kindred {
 
+using DatabaseKey = std::pair<int64_t, std::string>;  // its database and name
+
 class ChangeQueue {
  public:
   static constexpr size_t kBytesPerName = 100;  // beside the name itself
@@ -23,10 +25,10 @@ class ChangeQueue {
   // A name beyond `bytes_max` is dropped, and counts as a gap.
   explicit ChangeQueue(size_t bytes_max) : bytes_max_(bytes_max) {}
 
-  void Add(std::string_view name, uint64_t now_ms);
+  void Add(int64_t db, std::string_view name, uint64_t now_ms);
   void AddGap(uint64_t now_ms) { gap_ms_ = gap_ms_.value_or(now_ms); }
 
-  std::vector<std::string> Take(size_t names_max);
+  std::vector<DatabaseKey> Take(size_t keys_max);
   // The time of the first gap since the last call.
   std::optional<uint64_t> TakeGap() { return std::exchange(gap_ms_, std::nullopt); }
   std::optional<uint64_t> OldestMs() const;
@@ -34,8 +36,8 @@ class ChangeQueue {
  private:
   const size_t bytes_max_;
   size_t bytes_ = 0;
-  std::deque<std::pair<std::string, uint64_t>> queue_;
-  absl::flat_hash_set<std::string_view> waiting_;  // views of queue_
+  std::deque<std::pair<DatabaseKey, uint64_t>> queue_;
+  absl::flat_hash_set<std::pair<int64_t, std::string_view>> waiting_;  // views of queue_
   std::optional<uint64_t> gap_ms_;
 };
 

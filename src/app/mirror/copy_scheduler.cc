@@ -17,8 +17,6 @@ constexpr std::chrono::milliseconds kIdleLanePause(10);
 // The target may close idle connections after a second, and that would cost a full pass.
 constexpr uint64_t kIdleLaneDisconnectMs = 500;
 
-static_assert(kExportScratchKeys.size() == LargeKeyQueue::kLanes);
-
 }  // namespace
 
 CopyScheduler::CopyScheduler(SourceCluster& cluster, RetryingClient& source, RedisTarget& target,
@@ -37,7 +35,18 @@ void CopyScheduler::Start() {
 
 absl::Status CopyScheduler::Copy(int64_t db, const std::vector<std::string>& names,
                                  uint64_t since_ms, CopyCause cause) {
-  if (names.empty()) return absl::OkStatus();
+  absl::Status status;
+  for (std::vector<std::string>& group : target_.ByMaster(names)) {
+    std::erase_if(group, [&](const std::string& name) {
+      return large_.AddAgain({db, name}, since_ms, /*needs_copy=*/cause == CopyCause::kChange);
+    });
+    if (status.ok() && !group.empty()) status = CopyToOneMaster(db, group, since_ms, cause);
+  }
+  return status;
+}
+
+absl::Status CopyScheduler::CopyToOneMaster(int64_t db, const std::vector<std::string>& names,
+                                            uint64_t since_ms, CopyCause cause) {
   auto keys = copier_.Measure(db, names);
   if (!keys.ok()) return keys.status();
   for (auto key = keys->begin(); key != keys->end();) {
@@ -45,7 +54,7 @@ absl::Status CopyScheduler::Copy(int64_t db, const std::vector<std::string>& nam
     uint64_t bytes = 0;
     for (; key != keys->end() && bytes < kCopyBatchBytes; ++key) {
       if (!HasPlaceInTarget(db, *key)) continue;
-      if (key->bytes > kSmallKeyBytesMax || large_.Contains({db, key->name})) {
+      if (key->bytes > kSmallKeyBytesMax) {
         AddLarge(db, *key, since_ms, cause != CopyCause::kComparison);
       } else {
         bytes += std::max<uint64_t>(key->bytes, key->name.size());
@@ -65,7 +74,8 @@ absl::Status CopyScheduler::Copy(int64_t db, const std::vector<std::string>& nam
 
 bool CopyScheduler::HasPlaceInTarget(int64_t db, const MeasuredKey& key) {
   const bool has_database = db < target_.facts().databases;
-  if (has_database && !IsExportKey(key.name)) return true;
+  if (has_database && !target_.IsOwnKey(key.name)) return true;
+  omissions_.Remove(db, key.name);
   if (key.exists())
     omissions_.Add(db, key.name,
                    has_database ? "is left out: the export uses that name"
@@ -79,7 +89,7 @@ void CopyScheduler::AddLarge(int64_t db, const MeasuredKey& key, uint64_t since_
 }
 
 bool CopyScheduler::HasRoomForPass() const {
-  return RateLimiter::Clock::now() >= pass_due_ && large_.size() < kLargeKeysOfPassMax;
+  return RateLimiter::Clock::now() >= pass_due_ && large_.new_keys() < kLargeKeysOfPassMax;
 }
 
 // Returns when the lane has been idle for a while. The clients connect on first use.
@@ -107,11 +117,12 @@ absl::Status CopyScheduler::RunLane(size_t lane) {
           differing.ok() ? copier.DropEqual(key->first, *differing) : differing.status();
       if (!bytes.ok()) return bytes.status();
       wait_for_rate(*bytes);
-      large_.End(*key, differing->empty(), SteadyTimeMs());
-      continue;
+      if (differing->empty()) {
+        large_.End(*key, /*has_succeeded=*/true, SteadyTimeMs());
+        continue;
+      }
     }
-    absl::Status status =
-        copier.CopyOne(key->first, key->second, kExportScratchKeys.at(lane), wait_for_rate);
+    absl::Status status = copier.CopyOne(key->first, key->second, lane, wait_for_rate);
     if (!status.ok() && !absl::IsNotFound(status)) return status;
     busy_ms = SteadyTimeMs();
     large_.End(*key, status.ok(), busy_ms);
@@ -120,6 +131,7 @@ absl::Status CopyScheduler::RunLane(size_t lane) {
 }
 
 RateLimiter::Clock::time_point CopyScheduler::Reserve(uint64_t bytes) {
+  bytes_ += bytes;
   const std::lock_guard lock(mutex_);
   return limiter_.Reserve(bytes, RateLimiter::Clock::now());
 }

@@ -3,6 +3,7 @@
 #ifndef KINDRED_MIRROR_COPY_SCHEDULER_H_
 #define KINDRED_MIRROR_COPY_SCHEDULER_H_
 
+#include <atomic>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -20,7 +21,6 @@ namespace kindred {
 enum class CopyCause : uint8_t {
   kChange,
   kComparison,  // a pass that writes only the keys that differ
-  kLastPass,    // It writes all keys, since a fingerprint omits details such as delivery counts.
 };
 
 class CopyScheduler {
@@ -37,9 +37,13 @@ class CopyScheduler {
                     CopyCause cause);
   // False: a pass has to wait, for the rate or for the large keys.
   bool HasRoomForPass() const;
-  std::optional<uint64_t> OldestLargeKeyMs() const { return large_.OldestMs(); }
+  // Of passes and large keys, so far.
+  uint64_t bytes() const { return bytes_; }
+  LargeKeyQueue& large_keys() { return large_; }
 
  private:
+  absl::Status CopyToOneMaster(int64_t db, const std::vector<std::string>& names, uint64_t since_ms,
+                               CopyCause cause);
   bool HasPlaceInTarget(int64_t db, const MeasuredKey& key);
   void AddLarge(int64_t db, const MeasuredKey& key, uint64_t since_ms, bool needs_copy);
   absl::Status RunLane(size_t lane);
@@ -52,6 +56,7 @@ class CopyScheduler {
   KeyCopier copier_;
   LargeKeyQueue large_;
   RateLimiter::Clock::time_point pass_due_;
+  std::atomic<uint64_t> bytes_{0};
   Mutex mutex_;
   RateLimiter limiter_ GUARDED_BY(mutex_);
 };

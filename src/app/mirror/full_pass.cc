@@ -9,27 +9,7 @@ namespace {
 constexpr std::chrono::milliseconds kScanPageWait(10);
 constexpr int kScanPageTimeoutMs = 300000;
 
-absl::StatusOr<std::vector<std::string>> KeysOnlyInTarget(RetryingClient& source, int64_t db,
-                                                          const std::vector<std::string>& keys) {
-  const auto exists = source.Run(db, ForEachKey({"EXISTS"}, keys));
-  if (!exists.ok()) return exists.status();
-  std::vector<std::string> extra;
-  for (size_t i = 0; i < keys.size(); ++i) {
-    if ((*exists)[i]->integer == 0 && !IsExportKey(keys[i])) extra.push_back(keys[i]);
-  }
-  return extra;
-}
-
 }  // namespace
-
-FullPass::Database::Database(RetryingClient own_client, RetryingClient& target, int64_t db)
-    : client(std::move(own_client)), of_source(client, db), of_target(target, db) {
-  ReadAhead();
-}
-
-void FullPass::Database::ReadAhead() {
-  page = std::async(std::launch::async, [this] { return of_source.Next(); });
-}
 
 RetryingClient FullPass::NewScanClient() {
   const IsCancelled is_abandoned = [this] { return is_abandoned_.load(); };
@@ -43,38 +23,62 @@ RetryingClient FullPass::NewScanClient() {
   return RetryingClient(connect, is_abandoned, kPatient);
 }
 
-void FullPass::Begin(DatabaseSet databases) {
+absl::Status FullPass::Begin() {
   Abandon();
-  source_keys_ = 0;
+  source_keys_ = total_keys_ = 0;
   for (int64_t db = 0; db < kTargetDatabases; ++db) {
-    if (databases.test(db)) databases_.try_emplace(db, NewScanClient(), target_.reader(), db);
+    const auto keys = source_.Ask(db, {"DBSIZE"});
+    if (!keys.ok()) return keys.status();
+    total_keys_ += (*keys)->integer;
   }
+  scan_client_.emplace(NewScanClient());
+  EnterDatabase(0);
+  return absl::OkStatus();
 }
 
 void FullPass::Abandon() {
   is_abandoned_ = true;
-  databases_.clear();  // waits for their threads
+  page_ = {};  // waits for its thread
   is_abandoned_ = false;
+  db_ = kTargetDatabases;
+}
+
+void FullPass::EnterDatabase(int64_t db) {
+  db_ = db;
+  of_masters_.clear();
+  if (has_ended()) return;
+  for (size_t i = 0; db < target_.facts().databases && i < target_.facts().masters.size(); ++i)
+    of_masters_.emplace_back(target_.reader(i), db);
+  of_source_.emplace(*scan_client_, db);
+  ReadAhead();
+}
+
+void FullPass::ReadAhead() {
+  page_ = std::async(std::launch::async, [this] { return of_source_->Next(); });
+}
+
+absl::StatusOr<FullPass::Page> FullPass::NextOfTarget() {
+  const auto names = of_masters_.back().Next();
+  if (!names.ok()) return names.status();
+  if (of_masters_.back().has_ended()) of_masters_.pop_back();
+  const auto exists = source_.Run(db_, ForEachKey({"EXISTS"}, *names));
+  if (!exists.ok()) return exists.status();
+  Page page{db_, {}};
+  for (size_t i = 0; i < names->size(); ++i) {
+    if ((*exists)[i]->integer == 0 && !target_.IsOwnKey((*names)[i]))
+      page.names.push_back((*names)[i]);
+  }
+  return page;
 }
 
 absl::StatusOr<FullPass::Page> FullPass::Next() {
-  const int64_t db = databases_.begin()->first;
-  Database& database = databases_.begin()->second;
-  if (!database.of_target.has_ended() && db < target_.facts().databases) {
-    auto names = database.of_target.Next();
-    if (names.ok()) names = KeysOnlyInTarget(source_, db, *names);
-    if (!names.ok()) return names.status();
-    return Page{db, *std::move(names)};
-  }
-  if (database.page.wait_for(kScanPageWait) != std::future_status::ready) return Page{db, {}};
-  auto names = database.page.get();
+  if (!of_masters_.empty()) return NextOfTarget();
+  const int64_t db = db_;
+  if (page_.wait_for(kScanPageWait) != std::future_status::ready) return Page{db, {}};
+  auto names = page_.get();
   if (!names.ok()) return names.status();
   source_keys_ += std::ssize(*names);
-  if (database.of_source.has_ended()) {
-    databases_.erase(db);
-  } else {
-    database.ReadAhead();
-  }
+  of_source_->has_ended() ? EnterDatabase(db + 1) : ReadAhead();
   return Page{db, *std::move(names)};
 }
 

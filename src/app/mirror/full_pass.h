@@ -2,7 +2,7 @@
 // the target has come first, since deleting them makes room.
 //
 // Where keys are few, one page of the source takes a round trip for each of hundreds of vnodes, and
-// changed keys must not wait for that. So each database is read one page ahead, on a thread and a
+// changed keys must not wait for that. So the source is read one page ahead, on a thread and a
 // connection of its own. One thread calls it.
 #ifndef KINDRED_MIRROR_FULL_PASS_H_
 #define KINDRED_MIRROR_FULL_PASS_H_
@@ -10,7 +10,7 @@
 #include <atomic>
 #include <cstdint>
 #include <future>
-#include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -30,37 +30,38 @@ class FullPass {
   // All of them outlive it. `source` is the caller's client of `cluster`.
   FullPass(SourceCluster& cluster, RetryingClient& source, RedisTarget& target)
       : cluster_(cluster), source_(source), target_(target) {}
+  FullPass(const FullPass&) = delete;
+  FullPass& operator=(const FullPass&) = delete;
   ~FullPass() { Abandon(); }
 
   // It abandons the pass that is under way.
-  void Begin(DatabaseSet databases);
-  void Abandon();
+  absl::Status Begin();
   // The page is empty if the source is not ready with it within a few milliseconds.
   // REQUIRES: !has_ended(), and no call of this pass has failed
   absl::StatusOr<Page> Next();
 
-  bool has_ended() const { return databases_.empty(); }
-  int64_t source_keys() const { return source_keys_; }
+  bool has_ended() const { return db_ == kTargetDatabases; }
+  int64_t source_keys() const { return source_keys_; }  // so far
+  int64_t total_keys() const { return total_keys_; }    // at its beginning
 
  private:
-  struct Database {
-    Database(RetryingClient own_client, RetryingClient& target, int64_t db);
-    void ReadAhead();
-
-    RetryingClient client;
-    KeyScan of_source;  // Until `page` is ready, its thread owns these two.
-    KeyScan of_target;
-    std::future<absl::StatusOr<std::vector<std::string>>> page;
-  };
-
+  void Abandon();
+  void EnterDatabase(int64_t db);
+  void ReadAhead();
+  absl::StatusOr<Page> NextOfTarget();
   RetryingClient NewScanClient();
 
   SourceCluster& cluster_;
   RetryingClient& source_;
   RedisTarget& target_;
   std::atomic<bool> is_abandoned_{false};
-  std::map<int64_t, Database> databases_;  // that are left
+  int64_t db_ = kTargetDatabases;
+  std::vector<KeyScan> of_masters_;  // that have not ended
+  std::optional<RetryingClient> scan_client_;
+  std::optional<KeyScan> of_source_;  // Until `page_` is ready, its thread owns these two.
+  std::future<absl::StatusOr<std::vector<std::string>>> page_;
   int64_t source_keys_ = 0;
+  int64_t total_keys_ = 0;
 };
 
 }  // namespace kindred

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "fmt/format.h"
-#include "follow/differences.h"
+#include "follow/fingerprint.h"
 #include "mirror/paged_copy.h"
 #include "rdb/encoding.h"
 #include "rdb/object_parser.h"
@@ -36,6 +36,16 @@ absl::StatusOr<std::string> RecodeExpiringHash(std::string_view payload, bool fo
   } catch (const CommandError&) {
     return absl::DataLossError("the source has sent a payload that cannot be read");
   }
+}
+
+// A fingerprint leaves out the order of JSON members, and a stream's counters and times.
+bool HasExactFingerprint(const MeasuredKey& key) {
+  return key.exists() && key.type != "stream" && key.type != kJsonTypeName;
+}
+
+bool AreEqualPrints(const KeyFingerprint& a, const KeyFingerprint& b) {
+  return a.type == b.type && a.expiry_ms == b.expiry_ms && a.content == b.content &&
+         a.expiring == b.expiring;
 }
 
 }  // namespace
@@ -73,25 +83,28 @@ absl::StatusOr<std::vector<MeasuredKey>> KeyCopier::Measure(int64_t db,
 
 // The target comes first, so that the source is not read twice for a key that is missing there.
 absl::StatusOr<uint64_t> KeyCopier::DropEqual(int64_t db, std::vector<MeasuredKey>& keys) {
-  const ExpiryDetail detail{.exact_times = true, .of_fields = target_.facts().has_field_expiry};
   std::vector<std::string> names, copied_names;
   for (const MeasuredKey& key : keys) {
-    if (key.exists()) names.push_back(key.name);
+    if (HasExactFingerprint(key)) names.push_back(key.name);
   }
-  auto copies = FingerprintKeys(target_.reader(), db, names, detail);
+  if (names.empty()) return uint64_t{0};
+  auto copies =
+      FingerprintKeys(target_.reader(target_.MasterOf(names.front())), db, names,
+                      {.exact_times = true, .of_fields = target_.facts().has_field_expiry});
   if (!copies.ok()) return IgnoreRefusedRead(copies.status());
   const auto is_missing = [](const KeyFingerprint& copy) { return copy.type == "none"; };
   for (size_t i = 0; i < names.size(); ++i) {
     if (!is_missing((*copies)[i])) copied_names.push_back(std::move(names[i]));
   }
   std::erase_if(*copies, is_missing);
-  const auto originals = FingerprintKeys(source_, db, copied_names, detail);
+  const auto originals =
+      FingerprintKeys(source_, db, copied_names, {.exact_times = true, .of_fields = true});
   if (!originals.ok()) return IgnoreRefusedRead(originals.status());
   uint64_t bytes = 0;
   std::set<std::string_view> equal;
   for (size_t i = 0; i < copied_names.size(); ++i) {
     bytes += (*originals)[i].bytes;
-    if (DifferenceOf((*originals)[i], (*copies)[i]).empty()) equal.insert(copied_names[i]);
+    if (AreEqualPrints((*originals)[i], (*copies)[i])) equal.insert(copied_names[i]);
   }
   std::erase_if(keys, [&](const MeasuredKey& key) { return equal.contains(key.name); });
   return bytes;
@@ -118,8 +131,10 @@ absl::StatusOr<CommandWords> KeyCopier::RestoreOf(int64_t db, const std::string&
 
 absl::StatusOr<std::vector<MeasuredKey>> KeyCopier::CopyWhole(int64_t db,
                                                               std::span<const MeasuredKey> keys) {
+  if (keys.empty()) return std::vector<MeasuredKey>();
   std::vector<CommandWords> questions, writes;
   for (const MeasuredKey& key : keys) {
+    omissions_.Remove(db, key.name);
     if (!key.exists()) continue;
     questions.push_back({"DUMP", key.name});
     questions.push_back({"PEXPIRETIME", key.name});
@@ -145,7 +160,8 @@ absl::StatusOr<std::vector<MeasuredKey>> KeyCopier::CopyWhole(int64_t db,
       writes.push_back(*std::move(write));
     }
   }
-  const auto rejections = target_.TryWrite(db, std::move(writes));
+  const auto rejections =
+      target_.TryWrite(target_.MasterOf(keys.front().name), db, std::move(writes));
   absl::Status status = rejections.status();
   for (size_t i = 0; status.ok() && i < written.size(); ++i) {
     if (!(*rejections)[i].empty()) status = LeaveOut(db, *written[i], (*rejections)[i]);
@@ -154,7 +170,7 @@ absl::StatusOr<std::vector<MeasuredKey>> KeyCopier::CopyWhole(int64_t db,
   return rest;
 }
 
-absl::Status KeyCopier::CopyOne(int64_t db, const std::string& name, const std::string& scratch_key,
+absl::Status KeyCopier::CopyOne(int64_t db, const std::string& name, size_t lane,
                                 const std::function<void(size_t)>& on_bytes) {
   const auto keys = Measure(db, {name});
   if (!keys.ok()) return keys.status();
@@ -163,10 +179,13 @@ absl::Status KeyCopier::CopyOne(int64_t db, const std::string& name, const std::
     on_bytes(key.bytes);
     if (const auto rest = CopyWhole(db, *keys); !rest.ok() || rest->empty()) return rest.status();
   }
+  omissions_.Remove(db, name);
+  const std::string scratch_key = target_.ScratchKeyFor(name, lane);
   const auto loss = CopyInPages({source_, target_, db, name, scratch_key, on_bytes}, key.type);
   const bool is_rejected = absl::IsInvalidArgument(loss.status());
   if (is_rejected || absl::IsNotFound(loss.status())) {
-    absl::Status status = target_.Write(db, {CommandWords{"UNLINK", scratch_key}});
+    absl::Status status =
+        target_.Write(target_.MasterOf(name), db, {CommandWords{"UNLINK", scratch_key}});
     if (!status.ok()) return status;
   }
   if (is_rejected) return LeaveOut(db, key, std::string(loss.status().message()));
@@ -184,7 +203,7 @@ absl::Status KeyCopier::LeaveOut(int64_t db, const MeasuredKey& key, std::string
   omissions_.Add(db, key.name,
                  fmt::format("is left out: {}{}", why,
                              needs_module ? "; it needs the module for " + key.type : ""));
-  return target_.Write(db, {CommandWords{"UNLINK", key.name}});
+  return target_.Write(target_.MasterOf(key.name), db, {CommandWords{"UNLINK", key.name}});
 }
 
 }  // namespace kindred

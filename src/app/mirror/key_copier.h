@@ -1,6 +1,6 @@
 // Makes keys in the target what they are in the source now. A copy replaces the whole key, so it
 // can be repeated at any time. A key that the target rejects is deleted there, and noted as an
-// omission. One thread.
+// omission. The keys of one call belong to one master of the target. One thread.
 #ifndef KINDRED_MIRROR_KEY_COPIER_H_
 #define KINDRED_MIRROR_KEY_COPIER_H_
 
@@ -36,8 +36,8 @@ class KeyCopier {
   absl::StatusOr<std::vector<MeasuredKey>> Measure(int64_t db,
                                                    const std::vector<std::string>& names);
 
-  // Drops the keys that have the same fingerprint on both sides (follow/fingerprint.h). Returns the
-  // bytes that it has read from the source.
+  // Drops the keys whose fingerprints (follow/fingerprint.h) prove them equal on both sides.
+  // Returns the bytes that it has read from the source.
   absl::StatusOr<uint64_t> DropEqual(int64_t db, std::vector<MeasuredKey>& keys);
 
   // With DUMP and RESTORE, in one pipeline. Returns the keys that need CopyOne instead.
@@ -45,7 +45,7 @@ class KeyCopier {
 
   // For a key of any size. `on_bytes` may wait. NotFound: the key has changed so that the copy must
   // be repeated.
-  absl::Status CopyOne(int64_t db, const std::string& name, const std::string& scratch_key,
+  absl::Status CopyOne(int64_t db, const std::string& name, size_t lane,
                        const std::function<void(size_t)>& on_bytes);
 
  private:

@@ -11,6 +11,7 @@ namespace kindred {
 namespace {
 
 constexpr std::chrono::milliseconds kDrawLagEvery(100);
+constexpr uint64_t kEstimateAgeMsMax = 2000;  // An export that waits for a server makes none.
 
 // Rounded up, so that the line of an idle export stands still.
 std::string SecondsSince(uint64_t time_ms) {
@@ -30,6 +31,11 @@ void LagDisplay::Say(std::string_view line) {
   reporter_.Say(line);
 }
 
+void LagDisplay::BeginPass() {
+  const std::lock_guard lock(mutex_);
+  reporter_.BeginStep();
+}
+
 void LagDisplay::Show(const ExportLag& lag) {
   const std::lock_guard lock(mutex_);
   // What an earlier connection has missed is still missing until the pass ends.
@@ -37,6 +43,7 @@ void LagDisplay::Show(const ExportLag& lag) {
   if (lag.scanned_keys.has_value())
     shown.current_ms = std::min(lag.current_ms, lag_.value_or(lag).current_ms);
   lag_ = shown;
+  shown_ms_ = SteadyTimeMs();
 }
 
 void LagDisplay::Hide() {
@@ -48,12 +55,15 @@ void LagDisplay::Hide() {
 void LagDisplay::Draw() {
   const std::lock_guard lock(mutex_);
   if (!lag_.has_value()) return;
-  const ExportLag lag = *lag_;
+  const ExportLag& lag = *lag_;
   std::string line = "lag: " + SecondsSince(lag.current_ms);
   if (lag.large_keys_ms.has_value()) line += ", of large keys: " + SecondsSince(*lag.large_keys_ms);
-  if (lag.scanned_keys.has_value())
-    line += fmt::format("; scanning all keys: {} so far", *lag.scanned_keys);
-  reporter_.ShowState(line);
+  if (!lag.switch_over.empty() && SteadyTimeMs() < shown_ms_ + kEstimateAgeMsMax)
+    line += "; a switch-over would take " + lag.switch_over;
+  if (!lag.scanned_keys.has_value()) return reporter_.ShowState(line);
+  reporter_.ShowProgress(*lag.scanned_keys, lag.total_keys,
+                         fmt::format("{} of {} keys, {}", *lag.scanned_keys, lag.total_keys, line),
+                         lag.scanned_bytes);
 }
 
 }  // namespace kindred

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <thread>
 
@@ -17,6 +18,9 @@ struct ExportLag {
   uint64_t current_ms = 0;                // the target has what was written before
   std::optional<uint64_t> large_keys_ms;  // the same for large keys, if any wait
   std::optional<int64_t> scanned_keys;    // if a pass over all keys is under way
+  int64_t total_keys = 0;                 // of that pass
+  uint64_t scanned_bytes = 0;
+  std::string switch_over = {};  // how long that would take, and why
 };
 
 class LagDisplay {
@@ -24,6 +28,7 @@ class LagDisplay {
   LagDisplay();
 
   void Say(std::string_view line);
+  void BeginPass();
   void Show(const ExportLag& lag);
   // Until the next Show.
   void Hide();
@@ -34,6 +39,7 @@ class LagDisplay {
   Mutex mutex_;
   Reporter reporter_ GUARDED_BY(mutex_);
   std::optional<ExportLag> lag_ GUARDED_BY(mutex_);
+  uint64_t shown_ms_ GUARDED_BY(mutex_) = 0;
   std::jthread thread_;
 };
 

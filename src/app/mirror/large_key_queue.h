@@ -3,7 +3,7 @@
 //
 // A key is in at most one lane, and nobody else writes it meanwhile, so an older copy never
 // overwrites a newer one. A key that changes during its copy waits as long as that took, and so
-// takes at most half of its lane's time. Any thread; one lock.
+// takes at most half of its lane's time. Such a key is *busy*. Any thread; one lock.
 #ifndef KINDRED_MIRROR_LARGE_KEY_QUEUE_H_
 #define KINDRED_MIRROR_LARGE_KEY_QUEUE_H_
 
@@ -15,17 +15,22 @@
 #include <utility>
 
 #include "base/mutex.h"
+#include "mirror/change_queue.h"
 
 namespace kindred {
 
 class LargeKeyQueue {
  public:
   static constexpr size_t kLanes = 2;
-  using Key = std::pair<int64_t, std::string>;  // its database and name
+  using Key = DatabaseKey;
+  // When a busy key is copied again.
+  enum class Pace : uint8_t { kAfterRest, kNotNow, kAtOnce };
 
   // The key has changed, not before `since_ms`; or without `needs_copy`, it is to be compared.
   void Add(const Key& key, size_t lane, uint64_t since_ms, bool needs_copy = true);
-  bool Contains(const Key& key) const;
+  // Add for a key that keeps its lane. False, and nothing is done, if it is not here.
+  bool AddAgain(const Key& key, uint64_t since_ms, bool needs_copy);
+  void SetPace(Pace pace);
 
   std::optional<Key> Begin(size_t lane, uint64_t now_ms);
   // Once after Begin. False: a comparison is enough.
@@ -35,7 +40,12 @@ class LargeKeyQueue {
 
   // Of the changes that the target lacks.
   std::optional<uint64_t> OldestMs() const;
-  size_t size() const;
+  // The keys that are not busy.
+  size_t new_keys() const;
+  // No key is being copied, and only busy ones wait.
+  bool HasOnlyBusyKeys() const;
+  // How long the copies that are still needed may take. For a new key that is a guess.
+  uint64_t WorkMs(uint64_t now_ms) const;
 
  private:
   struct Entry {
@@ -44,10 +54,15 @@ class LargeKeyQueue {
     bool needs_copy = false;
     std::optional<uint64_t> begun_ms = {};
     std::optional<uint64_t> changed_again_ms = {};
+    std::optional<uint64_t> took_ms = {};  // its last copy, if it is busy
   };
+
+  static void NoteChange(Entry& entry, uint64_t since_ms, bool needs_copy);
+  uint64_t DueMs(const Entry& entry, uint64_t now_ms) const REQUIRES(mutex_);
 
   mutable Mutex mutex_;
   std::map<Key, Entry> entries_ GUARDED_BY(mutex_);
+  Pace pace_ GUARDED_BY(mutex_) = Pace::kAfterRest;
   // By the time at which they are due.
   std::array<std::multimap<uint64_t, Key>, kLanes> lanes_ GUARDED_BY(mutex_);
 };

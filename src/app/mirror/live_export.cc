@@ -8,6 +8,7 @@
 
 #include "base/quoted.h"
 #include "fmt/format.h"
+#include "follow/left_behind.h"
 #include "follow/redis_url.h"
 #include "follow/stop_requests.h"
 #include "mirror/mirror.h"
@@ -18,7 +19,6 @@
 namespace kindred {
 namespace {
 
-constexpr int kExportTargetTimeoutMs = 60000;
 constexpr std::chrono::milliseconds kAttemptPause(300);
 constexpr uint64_t kSingleCopyRetryMs = 60000;
 constexpr uint64_t kQuietSourceMs = 1000;
@@ -28,18 +28,22 @@ constexpr uint64_t kLateNewsMs = 300;
 
 class LiveExport {
  public:
-  LiveExport(const LiveExportOptions& options, SourceCluster& cluster, Connector connect_target,
+  LiveExport(const LiveExportOptions& options, SourceCluster& cluster, RedisSource& target,
              LagDisplay& display)
       : options_(options),
         cluster_(cluster),
-        connect_target_(std::move(connect_target)),
+        target_(target),
         display_(display),
         is_interrupted_([this] { return StopRequests() > (has_followed_ ? 1 : 0); }),
-        claim_{.may_replace = options.replace} {}
+        claim_{.other_data = options.replace  ? TargetClaim::OtherData::kDelete
+                             : options.update ? TargetClaim::OtherData::kUpdate
+                                              : TargetClaim::OtherData::kRefuse} {}
 
   absl::Status Run() {
-    if (options_.verify && !options_.follow && !options_.replace) return OnlyVerify();
+    if (options_.verify && !options_.follow && !options_.replace && !options_.update)
+      return OnlyVerify();
     absl::Status status = CheckSource();
+    if (status.ok() && options_.pause_writers) status = WriterPause::Check(cluster_.Writers());
     if (status.ok()) status = RunAttempts();
     if (!status.ok() && claim_.run != 0)
       display_.Say("The export has not finished. Run the same command to resume it.");
@@ -48,10 +52,10 @@ class LiveExport {
 
  private:
   absl::Status OnlyVerify() {
-    RedisTarget target(connect_target_, is_interrupted_);
+    RedisTarget target(target_, is_interrupted_);
     if (absl::Status status = target.Survey(); !status.ok()) return status;
-    return VerifyExport(cluster_, target, DatabaseSet().set(), Omissions(display_),
-                        options_.bytes_per_s, is_interrupted_);
+    return VerifyExport(cluster_, target, Omissions(display_), options_.bytes_per_s,
+                        is_interrupted_);
   }
 
   // During an import keys may be missing, and the target may be that import's source.
@@ -66,7 +70,8 @@ class LiveExport {
   absl::Status RunAttempts() {
     uint64_t deadline_ms = UINT64_MAX;
     do {
-      Mirror mirror(cluster_, connect_target_, options_.bytes_per_s, display_, is_interrupted_);
+      Mirror mirror(cluster_, target_, {options_.bytes_per_s, options_.verify}, display_,
+                    is_interrupted_);
       absl::Status status = mirror.CauseOf(Attempt(mirror));
       const bool may_pass = absl::IsUnavailable(status) || absl::IsAborted(status);
       if (!may_pass || claim_.run == 0 || SteadyTimeMs() > deadline_ms) return status;
@@ -80,118 +85,146 @@ class LiveExport {
 
   absl::Status Attempt(Mirror& mirror) {
     absl::Status status = mirror.Start(claim_);
-    if (status.ok()) status = NameIndexesAndUsers(mirror);
+    if (status.ok()) status = NameWhatIsMissing(mirror).status();
     if (!status.ok()) return status;
-    if (options_.follow) {
-      if (StopRequests() == 0) status = Follow(mirror);
-      if (status.ok()) status = SwitchOver(mirror);
-      if (status.ok()) status = NameIndexesAndUsers(mirror);
-    } else {
-      status = CopyOnce(mirror);
-    }
+    if (!options_.follow) return CopyOnce(mirror);
+    status = Follow(mirror);
     if (!status.ok()) return status;
-    if (lacks_index_ && !options_.skip_unknown)
-      return absl::FailedPreconditionError(
-          "the target lacks a search index; --skip-unknown accepts that");
-    display_.Hide();
-    return mirror.target().Release();
+    if (is_interrupted_()) return absl::CancelledError("interrupted");
+    display_.Say("copying the last changes; another Ctrl-C pauses the export");
+    return options_.pause_writers ? SwitchOverWithPause(mirror) : SwitchOver(mirror);
+  }
+
+  absl::Status CopyAll(Mirror& mirror) {
+    const auto keys = mirror.CopyAll();
+    if (keys.ok() && !mirror.has_seen_write()) display_.Say(fmt::format("copied {} keys", *keys));
+    return keys.status();
   }
 
   absl::Status CopyOnce(Mirror& mirror) {
     mirror.ExpectQuiet(true);
-    absl::Status status = CopyForTheLastTime(mirror);
-    if (!status.ok() || !mirror.has_seen_write()) return status;
-    return absl::FailedPreconditionError(
-        "clients write to the source, so one copy cannot be exact; stop them, or use --follow");
+    absl::Status status = CopyAll(mirror);
+    if (status.ok()) status = mirror.Complete();
+    if (!status.ok()) return status;
+    if (mirror.has_seen_write()) {
+      return absl::FailedPreconditionError(
+          "clients write to the source, so one copy cannot be exact; stop them, or use --follow");
+    }
+    status = CheckCopy(mirror);
+    return status.ok() ? Release(mirror) : status;
   }
 
   absl::Status Follow(Mirror& mirror) {
-    const auto keys = mirror.CopyAll(/*is_last=*/false);
-    if (!keys.ok()) return keys.status();
+    absl::Status status = CopyAll(mirror);
+    if (!status.ok() || StopRequests() > 0) return status;
     has_followed_ = true;
     last_failure_ = absl::OkStatus();
-    display_.Say(fmt::format("copied {} keys", *keys));
-    display_.Say("following; to switch over, stop all writes to the source and press Ctrl-C");
+    display_.Say(FollowingText(options_.pause_writers));
     return mirror.FollowUntil([] { return StopRequests() > 0; });
   }
 
   absl::Status SwitchOver(Mirror& mirror) {
-    if (is_interrupted_()) return absl::CancelledError("interrupted");
-    display_.Say("copying all keys for the last time; another Ctrl-C pauses the export");
+    display_.Say("the switch-over will take " + mirror.SwitchOverEstimate());
     for (int attempt = 0; attempt < kSwitchOverAttempts; ++attempt) {
       mirror.ExpectQuiet(false);
       absl::Status status = mirror.CatchUp(kLateNewsMs);
       mirror.ExpectQuiet(true);
       if (status.ok()) status = mirror.CatchUp(kQuietSourceMs);
-      if (status.ok() && !mirror.has_seen_write()) status = CopyForTheLastTime(mirror);
+      if (status.ok()) status = mirror.Complete();
+      if (status.ok() && !mirror.has_seen_write()) status = CheckCopy(mirror);
       if (status.ok()) status = mirror.CatchUp(0);
-      if (!status.ok() || !mirror.has_seen_write()) return status;
+      if (!status.ok()) return status;
+      if (!mirror.has_seen_write()) return Release(mirror);
     }
     return absl::CancelledError("clients still write to the source");
   }
 
-  absl::Status CopyForTheLastTime(Mirror& mirror) {
-    const auto keys = mirror.CopyAll(/*is_last=*/true);
-    if (!keys.ok() || mirror.has_seen_write()) return keys.status();
+  // Whatever may fail comes before the refusal, so that clients notice only a delay if it does.
+  absl::Status SwitchOverWithPause(Mirror& mirror) {
+    absl::Status status = mirror.PrepareSwitchOver();
+    if (status.ok()) status = cluster_.Connect().status();
+    if (!status.ok()) return status;
+    display_.Say("the pause will take " + mirror.SwitchOverEstimate());
+    WriterPause pause(cluster_.Writers(), [this](std::string_view line) { display_.Say(line); });
+    status = pause.Pause();
+    if (status.ok()) status = options_.verify ? mirror.Complete() : mirror.CatchUp(0);
+    if (status.ok()) status = CheckCopy(mirror);
+    if (status.ok()) status = pause.Refuse();
+    if (status.ok()) status = mirror.Complete();
+    if (status.ok()) status = CheckOmissions(mirror);
+    if (status.ok()) status = Release(mirror);
+    if (status.ok()) pause.Keep();
+    return status;
+  }
+
+  absl::Status CheckOmissions(Mirror& mirror) const {
+    if (mirror.omissions().size() == 0 || options_.skip_unknown) return absl::OkStatus();
+    return absl::FailedPreconditionError(OmissionsText(mirror) + "; --skip-unknown accepts that");
+  }
+
+  static std::string OmissionsText(Mirror& mirror) {
+    return fmt::format("keys and libraries that the target cannot hold whole: {}",
+                       mirror.omissions().size());
+  }
+
+  absl::Status CheckCopy(Mirror& mirror) {
     display_.Hide();
-    display_.Say(fmt::format("copied {} keys", *keys));
-    if (const size_t omitted = mirror.omissions().size(); omitted > 0) {
-      const std::string what =
-          fmt::format("keys and libraries that the target cannot hold whole: {}", omitted);
-      if (!options_.skip_unknown)
-        return absl::FailedPreconditionError(what + "; --skip-unknown accepts that");
-      display_.Say(what);
+    if (absl::Status status = CheckOmissions(mirror); !status.ok()) return status;
+    const auto lacks_index = NameWhatIsMissing(mirror);
+    if (!lacks_index.ok()) return lacks_index.status();
+    if (*lacks_index && !options_.skip_unknown) {
+      return absl::FailedPreconditionError(
+          "the target lacks a search index; --skip-unknown accepts that");
     }
     if (!options_.verify) return absl::OkStatus();
-    return VerifyExport(cluster_, mirror.target(), mirror.databases(), mirror.omissions(),
-                        options_.bytes_per_s, is_interrupted_);
+    return VerifyExport(cluster_, mirror.target(), mirror.omissions(), options_.bytes_per_s,
+                        is_interrupted_);
   }
 
-  // A user who may not list them gets no note.
-  absl::Status NameIndexesAndUsers(Mirror& mirror) {
-    RetryingClient& source = mirror.source();
-    lacks_index_ = false;
+  absl::Status Release(Mirror& mirror) {
+    display_.Hide();
+    if (mirror.omissions().size() > 0) display_.Say(OmissionsText(mirror));
+    return mirror.target().Release();
+  }
+
+  // Users, settings and search indexes. Returns whether the target lacks one of the last. A user
+  // who may not list the indexes gets no note.
+  absl::StatusOr<bool> NameWhatIsMissing(Mirror& mirror) {
+    RetryingClient& target = mirror.target().reader(0);
+    auto lines = NameWhatIsLeftBehind(mirror.source(), target);
+    if (!lines.ok()) return lines.status();
+    const size_t without_indexes = lines->size();
     for (int64_t db = 0; db < kTargetDatabases; ++db) {
-      const auto indexes = source.Ask(db, {"FT._LIST"}, "");
+      const auto indexes = mirror.source().Ask(db, {"FT._LIST"}, "");
       if (!indexes.ok()) return indexes.status();
       for (const redisReply* name : ElementsIn(**indexes)) {
-        if (absl::Status status = CheckIndex(mirror, db, StringIn(*name)); !status.ok())
-          return status;
+        const bool has_databases = !mirror.target().facts().node_id.empty();
+        const auto present = target.Ask(has_databases ? db : 0, {"FT._LIST"}, "");
+        if (!present.ok()) return present.status();
+        const auto is_it = [name](const redisReply* each) {
+          return StringIn(*each) == StringIn(*name);
+        };
+        if (std::ranges::any_of(ElementsIn(**present), is_it)) continue;
+        lines->push_back(
+            fmt::format("the search index {} of database {} is not copied: create it in the target",
+                        Quoted(StringIn(*name)), db));
       }
     }
-    const auto users = source.Ask(0, {"ACL", "USERS"}, "");
-    if (!users.ok()) return users.status();
-    for (const redisReply* name : ElementsIn(**users)) {
-      if (StringIn(*name) != "default") NoteNotCopied("user " + Quoted(StringIn(*name)));
+    for (const std::string& line : *lines) {
+      if (noted_.insert(line).second) display_.Say(line);
     }
-    return absl::OkStatus();
-  }
-
-  absl::Status CheckIndex(Mirror& mirror, int64_t db, std::string_view name) {
-    const auto present = mirror.target().reader().Ask(0, {"FT._LIST"}, "");
-    if (!present.ok()) return present.status();
-    const auto is_it = [name](const redisReply* each) { return StringIn(*each) == name; };
-    if (std::ranges::any_of(ElementsIn(**present), is_it)) return absl::OkStatus();
-    NoteNotCopied(fmt::format("search index {} of database {}", Quoted(name), db));
-    lacks_index_ = true;
-    return absl::OkStatus();
-  }
-
-  void NoteNotCopied(const std::string& what) {
-    if (noted_.insert(what).second)
-      display_.Say(fmt::format("the {} is not copied: create it in the target", what));
+    return lines->size() > without_indexes;
   }
 
   const LiveExportOptions& options_;
   SourceCluster& cluster_;
-  const Connector connect_target_;
+  RedisSource& target_;
   LagDisplay& display_;
   std::atomic<bool> has_followed_{false};  // From then on, the first Ctrl-C switches over.
   const IsCancelled is_interrupted_;
   TargetClaim claim_;
   absl::Status last_failure_;
   std::set<std::string> noted_;
-  bool lacks_index_ = false;
 };
 
 absl::Status ExportLive(const LiveExportOptions& options, LagDisplay& display) {
@@ -203,12 +236,11 @@ absl::Status ExportLive(const LiveExportOptions& options, LagDisplay& display) {
     return absl::InvalidArgumentError(
         "an export to a running Redis needs a HOST:PORT as its source");
   SourceCluster cluster(*address, options.source);
+  cluster.set_on_unreachable([&display](std::string_view line) { display.Say(line); });
   // A wrong address is not retried.
   if (absl::Status reached = cluster.Connect().status(); !reached.ok()) return reached;
-  const Connector connect = [&] {
-    return RedisClient::Connect(url->address, kExportTargetTimeoutMs, tls, url->credentials);
-  };
-  absl::Status status = LiveExport(options, cluster, connect, display).Run();
+  RedisSource target(*url, tls, "target");
+  absl::Status status = LiveExport(options, cluster, target, display).Run();
   if (status.ok() && options.follow)
     display.Say(fmt::format("switched over: point the clients to {}:{}", url->address.host,
                             url->address.port));

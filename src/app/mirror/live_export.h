@@ -1,8 +1,9 @@
-// `kindred export HOST:PORT redis://...`: copies a cluster into a running Redis or Valkey, and with
+// `kindred export HOST:PORT redis://...`: copies a cluster into a running server or cluster, and
+// with
 // --follow keeps that up to date until Ctrl-C switches over. It is a client of both.
 //
-// It keeps no position. After any interruption it compares all keys again (mirror/mirror.h). The
-// switch-over copies all, because the source does not announce a write whose outcome was unknown.
+// It stores no position. After a restart, or an interruption at the target, it compares all keys
+// again (mirror/mirror.h).
 //
 // The main thread.
 #ifndef KINDRED_MIRROR_LIVE_EXPORT_H_
@@ -24,6 +25,8 @@ struct LiveExportOptions {
   bool follow = false;
   bool verify = false;  // by itself it only compares
   bool replace = false;
+  bool update = false;
+  bool pause_writers = false;
   bool skip_unknown = false;
 };
 

@@ -8,6 +8,8 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,41 +21,54 @@ namespace kindred {
 
 class Mirror {
  public:
-  Mirror(SourceCluster& cluster, const Connector& connect_target, uint64_t bytes_per_s,
-         LagDisplay& display, const IsCancelled& is_interrupted);
+  struct Options {
+    uint64_t bytes_per_s = 0;
+    bool verifies = false;  // during the switch-over
+  };
+
+  Mirror(SourceCluster& cluster, RedisSource& target, const Options& options, LagDisplay& display,
+         const IsCancelled& is_interrupted);
+  Mirror(const Mirror&) = delete;
+  Mirror& operator=(const Mirror&) = delete;
   ~Mirror() { tasks_.Join(); }
 
   absl::Status Start(TargetClaim& claim);
-  // One pass over all databases, with its large keys. Returns the number of keys. Unless it is the
-  // last, it leaves out those that DBSIZE calls empty, which may be wrong while nodes fail.
-  absl::StatusOr<int64_t> CopyAll(bool is_last);
+  // The first pass, with its large keys. Returns the number of keys.
+  absl::StatusOr<int64_t> CopyAll();
   absl::Status FollowUntil(const std::function<bool()>& is_done);
-  // Copies what changes until `more_ms` from now. It makes no pass.
+  // Does all that can be done before writes stop. Busy large keys are left for afterwards.
+  absl::Status PrepareSwitchOver();
+  // Copies what changes until `more_ms` from now. It begins no pass.
   absl::Status CatchUp(uint64_t more_ms);
+  // The copy is then exact, if no write is acknowledged from the call on.
+  absl::Status Complete();
+  // How long that would take now, and why if it is long.
+  std::string SwitchOverEstimate();
 
-  // While it is on, a change that no expiry can explain ends each of the three early.
+  // While it is on, a change that no expiry can explain ends each of the calls above early.
   void ExpectQuiet(bool is_on);
   bool has_seen_write() const { return has_seen_write_; }
-
   // The error of another thread, if that has cancelled the call which returned `status`.
   absl::Status CauseOf(const absl::Status& status) const;
 
   RetryingClient& source() { return source_; }
   RedisTarget& target() { return target_; }
   const Omissions& omissions() const { return omissions_; }
-  const DatabaseSet& databases() const { return databases_; }
 
  private:
   absl::Status RunUntil(const std::function<bool()>& is_done);
   absl::Status Step();
   void NoteGaps(const SourceChanges& changes);
-  absl::Status CopyChanged(const std::vector<std::string>& names);
+  absl::Status CopyChanged(const std::vector<DatabaseKey>& keys);
   absl::Status LookForWrites(int64_t db, const std::vector<std::string>& names);
-  void BeginPass(DatabaseSet databases, CopyCause cause);
+  absl::Status BeginPass();
   absl::Status ContinuePass();
+  absl::Status EndPass();
   absl::Status CopyFunctions();
+  absl::Status CopyFunctionsTo(size_t master, const std::map<std::string, std::string>& wanted);
   void ShowLag();
 
+  const Options options_;
   SourceCluster& cluster_;
   LagDisplay& display_;
   TaskGroup tasks_;
@@ -62,15 +77,14 @@ class Mirror {
   Omissions omissions_;
   ChangeListener listener_;
   CopyScheduler scheduler_;
-
-  DatabaseSet databases_;  // in which either side has had keys
-  uint64_t current_ms_;    // changes of small keys from before are in the target
-  DatabaseSet stale_;      // These need a pass that has not begun yet.
-  uint64_t stale_since_ms_ = UINT64_MAX;
+  uint64_t current_ms_;             // changes of small keys from before are in the target
+  std::optional<uint64_t> gap_ms_;  // since when a pass is needed that has not begun yet
+  bool is_gap_open_ = false;
   FullPass pass_;
-  CopyCause pass_cause_ = CopyCause::kComparison;
   uint64_t pass_since_ms_ = 0;  // of the oldest change that it may bring
   uint64_t pass_begun_ms_ = 0;
+  uint64_t bytes_before_pass_ = 0;
+  std::optional<uint64_t> pass_took_ms_;  // the last whole one
   uint64_t next_pass_ms_ = 0;
   uint64_t next_check_ms_ = 0;
   uint64_t last_gap_ms_ = 0;

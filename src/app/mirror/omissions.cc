@@ -17,8 +17,10 @@ uint64_t HashOfOmission(int64_t db, std::string_view name) {
 
 void Omissions::Add(int64_t db, std::string_view name, const std::string& what) {
   const std::lock_guard lock(mutex_);
-  if (!hashes_.insert(HashOfOmission(db, name)).second) return;
-  if (++counts_[what] > kOmissionsShownOfEachKind) return;
+  const uint64_t hash = HashOfOmission(db, name);
+  (db == kLibraries ? libraries_ : keys_).insert(hash);
+  if (counts_[what] == kOmissionsShownOfEachKind || !shown_.insert(hash).second) return;
+  ++counts_[what];
   display_.Say(db == kLibraries
                    ? fmt::format("the function library {} {}", Quoted(name), what)
                    : fmt::format("the key {} of database {} {}", Quoted(name), db, what));
@@ -26,18 +28,27 @@ void Omissions::Add(int64_t db, std::string_view name, const std::string& what) 
 
 bool Omissions::Contains(int64_t db, std::string_view name) const {
   const std::lock_guard lock(mutex_);
-  return hashes_.contains(HashOfOmission(db, name));
+  return (db == kLibraries ? libraries_ : keys_).contains(HashOfOmission(db, name));
 }
 
 size_t Omissions::size() const {
   const std::lock_guard lock(mutex_);
-  return hashes_.size();
+  return keys_.size() + libraries_.size();
 }
 
-void Omissions::Clear() {
+void Omissions::Remove(int64_t db, std::string_view name) {
   const std::lock_guard lock(mutex_);
-  hashes_.clear();
-  counts_.clear();
+  if (!keys_.empty()) keys_.erase(HashOfOmission(db, name));
+}
+
+void Omissions::ClearLibraries() {
+  const std::lock_guard lock(mutex_);
+  libraries_.clear();
+}
+
+void Omissions::ClearKeys() {
+  const std::lock_guard lock(mutex_);
+  keys_.clear();
 }
 
 }  // namespace kindred

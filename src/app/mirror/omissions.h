@@ -24,13 +24,17 @@ class Omissions {
   void Add(int64_t db, std::string_view name, const std::string& what);
   bool Contains(int64_t db, std::string_view name) const;
   size_t size() const;
-  // Before a pass that finds all of them again.
-  void Clear();
+  // Before a key, the libraries or all keys are copied again. Nothing is printed twice.
+  void Remove(int64_t db, std::string_view name);
+  void ClearLibraries();
+  void ClearKeys();
 
  private:
   LagDisplay& display_;
   mutable Mutex mutex_;
-  absl::flat_hash_set<uint64_t> hashes_ GUARDED_BY(mutex_);
+  absl::flat_hash_set<uint64_t> keys_ GUARDED_BY(mutex_);  // These three hold hashes.
+  absl::flat_hash_set<uint64_t> libraries_ GUARDED_BY(mutex_);
+  absl::flat_hash_set<uint64_t> shown_ GUARDED_BY(mutex_);
   std::map<std::string, uint64_t> counts_ GUARDED_BY(mutex_);  // by `what`
 };
 

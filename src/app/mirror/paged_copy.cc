@@ -45,7 +45,8 @@ DumpedGroup GroupIn(const redisReply& listed) {
 
 class PageCopier {
  public:
-  explicit PageCopier(const PagedCopy& copy) : copy_(copy), key_(copy.key) {}
+  explicit PageCopier(const PagedCopy& copy)
+      : copy_(copy), key_(copy.key), master_(copy.target.MasterOf(key_)) {}
 
   absl::StatusOr<std::string> Run(Kind kind) {
     PageReader::Options options = {.first_count = kFirstCopiedElements,
@@ -88,7 +89,7 @@ class PageCopier {
     std::vector<CommandWords> commands;
     commands.reserve(request.size());
     for (const auto& words : request) commands.emplace_back(words.begin(), words.end());
-    return copy_.target.Write(copy_.db, std::move(commands));
+    return copy_.target.Write(master_, copy_.db, std::move(commands));
   }
 
   absl::Status CopyPages(PageReader reader) {
@@ -180,11 +181,12 @@ class PageCopier {
     if (expiry_ms < -1) return KeyHasChanged();
     std::vector<CommandWords> commands = {{"UNLINK", key_}, {"RENAME", copy_.scratch_key, key_}};
     if (expiry_ms >= 0) commands.push_back({"PEXPIREAT", key_, std::to_string(expiry_ms)});
-    return copy_.target.TryWrite(copy_.db, std::move(commands)).status();
+    return copy_.target.TryWrite(master_, copy_.db, std::move(commands)).status();
   }
 
   const PagedCopy& copy_;
   const std::string& key_;
+  const size_t master_;
   RdbObject head_;
   std::string loss_;
 };

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/number.h"
+#include "fmt/format.h"
 
 namespace kindred {
 namespace {
@@ -13,6 +14,15 @@ constexpr int kNodeReplyTimeoutMs = 15000;
 }  // namespace
 
 absl::StatusOr<RedisClient> SourceCluster::Connect() {
+  auto client = ConnectToAny();
+  const std::lock_guard lock(mutex_);
+  const bool is_news = std::exchange(last_failure_, client.status()) != client.status();
+  if (is_news && absl::IsUnavailable(client.status()) && !nodes_.empty() && say_)
+    say_(fmt::format("{}; trying again", std::string(client.status().message())));
+  return client;
+}
+
+absl::StatusOr<RedisClient> SourceCluster::ConnectToAny() {
   const auto [first, nodes] = [this] {
     std::lock_guard lock(mutex_);
     return std::pair(last_reached_, nodes_);
@@ -68,6 +78,20 @@ absl::StatusOr<RedisClient> SourceCluster::ConnectTo(const HostAndPort& address)
 
 RetryingClient SourceCluster::NewClient(IsCancelled is_cancelled) {
   return RetryingClient([this] { return Connect(); }, std::move(is_cancelled), kPatient);
+}
+
+// A single node may tell an address at which it cannot be reached from here.
+WriterPause::Source SourceCluster::Writers() {
+  WriterPause::Source writers{{}, [this] { return Connect(); }};
+  const std::lock_guard lock(mutex_);
+  for (const auto& [id, address] : nodes_) {
+    const Connector connect = [this, at = address] {
+      return options_.Open(at, kNodeConnectTimeoutMs);
+    };
+    writers.servers.push_back({fmt::format("{}:{}", address.host, address.port),
+                               nodes_.size() == 1 ? writers.connect_to_all : connect});
+  }
+  return writers;
 }
 
 SourceNodeIds SourceCluster::node_ids() const {

@@ -12,9 +12,8 @@
 namespace kindred {
 
 // Prints the first differences, and fails if there are any. `omissions` do not count.
-absl::Status VerifyExport(SourceCluster& cluster, RedisTarget& target, DatabaseSet databases,
-                          const Omissions& omissions, uint64_t bytes_per_s,
-                          const IsCancelled& is_cancelled);
+absl::Status VerifyExport(SourceCluster& cluster, RedisTarget& target, const Omissions& omissions,
+                          uint64_t bytes_per_s, const IsCancelled& is_cancelled);
 
 }  // namespace kindred
 

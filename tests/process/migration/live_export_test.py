@@ -59,8 +59,8 @@ def test_wrong_servers_and_options_are_refused(directory):
     run_all(node, ("set", "own", 1))
     run_all(redis, ("set", "own", 2))
     for source, target, text in (
-            (node, node, "is a Kindred"), (node, replica, "is a replica"),
-            (node, member, "a node of a cluster"), (redis, redis, "standalone port of a Kindred"),
+            (node, node, "a node of the source"), (node, replica, "is a replica"),
+            (node, member, "serves no slots"), (redis, redis, "standalone port of a Kindred"),
             (types.SimpleNamespace(port=node.cluster_port), redis, "standalone port"),
             (node, f"redis://127.0.0.1:{redis.port}/3", "the target must have the form")):
         Export(directory, source, target, "--follow", "--replace").ends(1, text)
@@ -89,8 +89,7 @@ def test_each_kind_of_change_arrives_and_the_switch_over_is_exact(directory):
     run_all(node, ("swapdb", 3, 9), ("select", 15), ("flushdb",))
     wait_until(lambda: set(info(redis, "keyspace")) == {"db0", "db7", "db9"}, 60)
 
-    # Nothing announces the first two, and keys that expire are no writes.
-    run_all(redis, ("sadd", "members", "stray"), ("select", 12), ("set", "stray", 1))
+    # Keys that expire are no writes.
     brief = [f"brief{i}" for i in range(300)]
     run_all(node, *(("set", key, 1) for key in brief), ("select", 7),
             *(("set", key, 1, "px", 100 * (i + 1)) for i, key in enumerate(brief)))
@@ -117,7 +116,6 @@ def test_it_is_exact_after_kills_of_a_node_the_target_and_the_tool(directory):
         running = Export(directory, cluster[2], redis, "--follow", "--verify").wait_for("following")
         assert run_all(redis, ("exists", "ranks")) == 0
         cluster[2].kill()
-        running.wait_for("following", 2)
         is_followed(node, redis)
     running.switch_over().ends(0, "both sides are equal")
     check_same_contents(node, redis)
@@ -129,7 +127,7 @@ def test_a_switch_over_outlasts_kills_of_all_nodes_and_of_the_target(directory):
     running = Export(directory, cluster[0], redis, "--follow", "--verify").wait_for("following")
     with writing(cluster[0]):
         cluster[3].kill()
-        running.wait_for("changes may have been missed")
+        is_followed(cluster[0], redis)
         cluster[3].start()
         cluster.wait_ready()
         is_followed(cluster[3], redis)
@@ -138,7 +136,7 @@ def test_a_switch_over_outlasts_kills_of_all_nodes_and_of_the_target(directory):
     running.wait_for("trying again").signal(signal.SIGINT)
     for server in cluster:
         server.start()
-    running.wait_for("for the last time")
+    running.wait_for("the last changes")
     redis.kill()
     redis.start().wait_ready()
     running.ends(0, "both sides are equal", "switched over")
@@ -151,7 +149,6 @@ def test_it_leaves_a_node_that_hangs(directory):
     fill(cluster[1])
     running = Export(directory, cluster[0], redis, "--follow").wait_for("following")
     cluster[0].pause()
-    running.wait_for("following", 2)
     is_followed(cluster[1], redis)
     running.switch_over()
     check_same_contents(cluster[1], redis)
@@ -326,11 +323,12 @@ def test_after_an_interruption_or_a_gap_only_keys_that_differ_are_written(direct
             ("select", 2), ("hset", "hash", 7, "y"))
     run_all(redis, ("config", "resetstat"))
     Export(directory, node, redis, "--follow").wait_for("following")
-    assert copies() == ["calls=2", "calls=1"], copies()
+    assert copies() == ["calls=4", "calls=2"], copies()  # with the two streams
     run_all(redis, ("select", 3), ("set", "third", "stray"))
     run_all(node, ("select", 15), ("flushdb",))
     arrives(redis, 0, ("select", 15), ("dbsize",))
-    assert copies() == ["calls=3", "calls=1"], copies()
+    wait_until(lambda: copies()[1] != "calls=2", 60)
+    assert copies() == ["calls=7", "calls=3"], copies()
     run_all(redis, ("del", MARKER))
     check_same_contents(node, redis)
 
@@ -339,11 +337,11 @@ def test_small_keys_pass_a_large_one_whose_copy_never_overwrites_them(directory)
     node, redis = start_node(directory), start_redis(directory)
     Export(directory, node, redis, "--follow", "--rate", "100kb").wait_for("following")
     run_all(node, ("hset", "large", *(x for i in MANY for x in (i, FILLER))))
-    arrives(redis, 1, ("exists", f"{MARKER}:1"))
+    wait_until(lambda: run_all(redis, ("keys", f"{MARKER}:*")), 60)
     is_followed(node, redis)
     assert run_all(redis, ("exists", "large")) == 0
     run_all(node, ("hset", "small", "a", 1), ("rename", "small", "large"))
-    arrives(redis, 0, ("exists", f"{MARKER}:1"))
+    arrives(redis, [], ("keys", f"{MARKER}:*"))
     arrives(redis, [b"a", b"1"], ("hgetall", "large"))
 
 

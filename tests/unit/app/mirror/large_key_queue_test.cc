@@ -17,9 +17,26 @@ TEST(LargeKeyQueue, AKeyThatChangesDuringItsCopyRestsWhileOthersGoOn) {
   EXPECT_EQ(queue.OldestMs(), 110);
   EXPECT_EQ(queue.Begin(0, 150), kOther);
   queue.End(kOther, true, 160);
-  EXPECT_FALSE(queue.Contains(kOther));
+  EXPECT_FALSE(queue.AddAgain(kOther, 160, true));
   EXPECT_EQ(queue.Begin(0, 199), std::nullopt);
   EXPECT_EQ(queue.Begin(0, 200), kBusy);
+}
+
+TEST(LargeKeyQueue, ABusyKeyCanWaitForAPassAndHurryForASwitchOver) {
+  LargeKeyQueue queue;
+  queue.SetPace(LargeKeyQueue::Pace::kNotNow);
+  queue.Add(kBusy, 1, 0);
+  EXPECT_EQ(queue.Begin(1, 0), kBusy);
+  EXPECT_TRUE(queue.AddAgain(kBusy, 10, true));
+  EXPECT_EQ(queue.WorkMs(2000), 4000);
+  EXPECT_FALSE(queue.HasOnlyBusyKeys());
+  queue.End(kBusy, true, 3000);
+  EXPECT_TRUE(queue.HasOnlyBusyKeys());
+  EXPECT_EQ(queue.new_keys(), 0);
+  EXPECT_EQ(queue.WorkMs(3000), 3000);
+  EXPECT_EQ(queue.Begin(1, 99'000), std::nullopt);
+  queue.SetPace(LargeKeyQueue::Pace::kAtOnce);
+  EXPECT_EQ(queue.Begin(1, 3000), kBusy);
 }
 
 TEST(LargeKeyQueue, AKeyChangesLanesOnlyBetweenCopies) {
