@@ -59,7 +59,7 @@ def measure_pause(name: str, source: kindred.Server, transfer: Transfer, keys: i
     """A client writes 20 strings and the `busy` commands every 10 ms, until it is disconnected."""
     def write() -> None:
         with contextlib.suppress(OSError, EOFError), source.client(timeout=SECONDS_MAX) as client:
-            for turn in range(100 * SECONDS_MAX):
+            for turn in range(int(100 * SECONDS_MAX)):
                 client.pipeline([*(("set", f"new:{(20 * turn + i) % keys}", turn) for i in range(20)),
                                  *busy])
                 time.sleep(0.01)
@@ -97,7 +97,6 @@ def measure(folder: str, options: argparse.Namespace) -> None:
     add_large_keys()
     measure_lag(f"beside a busy sorted set of {options.members:,}", cluster, peer, options)
     export.kill()
-    print()
     head("switch-over", "first copy, s", "estimate, s", "pause, s")
     flags = ("--follow", "--replace", "--pause-writers")
     busy = [("zincrby", "ranks", 1, "busy"), ("rpush", "queue", "busy"), ("lpop", "queue")]
