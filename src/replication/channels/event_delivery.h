@@ -1,4 +1,4 @@
-// Delivers `expired` and `evicted` notifications exactly once to each node that has subscribers.
+// Delivers `expired` and `evicted` notifications at most once to each node that has subscribers.
 //
 // No client is answered for these events, so nobody would notice a lost one. A notification is a
 // Publish whose id is a hash of the channel and of the version that has ended. The sender keeps it
