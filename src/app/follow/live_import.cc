@@ -6,13 +6,13 @@
 
 #include "fmt/format.h"
 #include "follow/import_state.h"
-#include "follow/left_behind.h"
 #include "follow/source_identity.h"
 #include "follow/stop_requests.h"
 #include "follow/supervisor.h"
 #include "follow/verify.h"
 #include "follow/writer_pause.h"
 #include "import/expiry_suspension.h"
+#include "import/left_behind.h"
 #include "tools/interrupt.h"
 
 namespace kindred {

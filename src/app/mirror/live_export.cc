@@ -8,9 +8,9 @@
 
 #include "base/quoted.h"
 #include "fmt/format.h"
-#include "follow/left_behind.h"
 #include "follow/redis_url.h"
 #include "follow/stop_requests.h"
+#include "import/left_behind.h"
 #include "mirror/mirror.h"
 #include "mirror/verify_export.h"
 #include "system/wall_clock.h"

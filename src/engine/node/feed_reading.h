@@ -1,4 +1,4 @@
-// Which keys have changed in the cluster, from the feeds of its nodes (replica/key_feed.h). Each
+// Which keys have changed in the cluster, from the feeds of its nodes (cache/key_feed.h). Each
 // member answers with ReadOwnFeed, and the client's node joins the answers. The reader keeps a
 // cursor with its position in every feed.
 //
@@ -22,8 +22,8 @@
 #include <utility>
 #include <vector>
 
+#include "cache/key_feed.h"
 #include "message/outbox.h"
-#include "replica/key_feed.h"
 
 namespace kindred {
 

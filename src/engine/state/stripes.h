@@ -9,8 +9,8 @@
 #include <memory>
 #include <vector>
 
+#include "cache/key_feed.h"
 #include "history/write_history.h"
-#include "replica/key_feed.h"
 #include "replica/stripe.h"
 #include "request/settings.h"
 #include "state/identity.h"

@@ -12,7 +12,7 @@ SessionFamilies SessionCommandFamilies() {
       ObjectSessionCommands(), RepairCommands(),  RecoveryCommands(),      PubsubCommands(),
       ScriptCommands(),        MemberCommands(),  FunctionCommands(),      HotKeyCommands(),
       SentinelCommands(),      ReportCommands(),  SnapshotCommands(),      CommandLogCommands(),
-      MigrateCommands(),       SearchCommands(),  SuspensionCommands(),    FeedCommands()};
+      MigrateCommands(),       SearchCommands(),  TransferCommands()};
 }
 
 }  // namespace kindred

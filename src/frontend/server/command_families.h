@@ -35,18 +35,17 @@ std::span<const SessionCommand> AclCommands();             // ACL: users
 std::span<const SessionCommand> AclLogCommands();          // ACL LOG
 std::span<const SessionCommand> ObjectSessionCommands();   // OBJECT HELP
 std::span<const SessionCommand> RecoveryCommands();
-std::span<const SessionCommand> RepairCommands();      // KINDRED REPAIR
-std::span<const SessionCommand> MemberCommands();      // KINDRED LEAVE, WEIGHT, ...
-std::span<const SessionCommand> HotKeyCommands();      // KINDRED HOT
-std::span<const SessionCommand> ScriptCommands();      // SCRIPT
-std::span<const SessionCommand> FunctionCommands();    // FUNCTION
-std::span<const SessionCommand> PubsubCommands();      // SUBSCRIBE, PUBLISH, PUBSUB, ...
-std::span<const SessionCommand> SentinelCommands();    // SENTINEL
-std::span<const SessionCommand> SnapshotCommands();    // KINDRED SNAPSHOT, REPLCONF, SYNC
-std::span<const SessionCommand> ReportCommands();      // KINDRED REPORT
-std::span<const SessionCommand> FeedCommands();        // KINDRED FEED
-std::span<const SessionCommand> SuspensionCommands();  // KINDRED EXPIRY
-std::span<const SessionCommand> SearchCommands();      // FT.*
+std::span<const SessionCommand> RepairCommands();    // KINDRED REPAIR
+std::span<const SessionCommand> MemberCommands();    // KINDRED LEAVE, WEIGHT, ...
+std::span<const SessionCommand> HotKeyCommands();    // KINDRED HOT
+std::span<const SessionCommand> ScriptCommands();    // SCRIPT
+std::span<const SessionCommand> FunctionCommands();  // FUNCTION
+std::span<const SessionCommand> PubsubCommands();    // SUBSCRIBE, PUBLISH, PUBSUB, ...
+std::span<const SessionCommand> SentinelCommands();  // SENTINEL
+std::span<const SessionCommand> SnapshotCommands();  // KINDRED SNAPSHOT, REPLCONF, SYNC
+std::span<const SessionCommand> ReportCommands();    // KINDRED REPORT
+std::span<const SessionCommand> TransferCommands();  // KINDRED EXPIRY, FEED
+std::span<const SessionCommand> SearchCommands();    // FT.*
 
 // All of the above, for a Server.
 SessionFamilies SessionCommandFamilies();

@@ -1,12 +1,12 @@
 // The users and settings that an application needs, and that no copy of the data carries over.
 // One thread.
-#ifndef KINDRED_FOLLOW_LEFT_BEHIND_H_
-#define KINDRED_FOLLOW_LEFT_BEHIND_H_
+#ifndef KINDRED_IMPORT_LEFT_BEHIND_H_
+#define KINDRED_IMPORT_LEFT_BEHIND_H_
 
 #include <string>
 #include <vector>
 
-#include "follow/pipeline.h"
+#include "import/retrying_client.h"
 
 namespace kindred {
 
@@ -16,4 +16,4 @@ absl::StatusOr<std::vector<std::string>> NameWhatIsLeftBehind(RetryingClient& so
 
 }  // namespace kindred
 
-#endif  // KINDRED_FOLLOW_LEFT_BEHIND_H_
+#endif  // KINDRED_IMPORT_LEFT_BEHIND_H_

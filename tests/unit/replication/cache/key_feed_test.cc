@@ -1,4 +1,4 @@
-#include "replica/key_feed.h"
+#include "cache/key_feed.h"
 
 #include <gtest/gtest.h>
 

@@ -3,8 +3,8 @@
 // forgets its oldest entries beyond kBytesMax, which a reader that still needed them is told.
 //
 // Any thread; one lock, which is taken under those of the stripes.
-#ifndef KINDRED_REPLICA_KEY_FEED_H_
-#define KINDRED_REPLICA_KEY_FEED_H_
+#ifndef KINDRED_CACHE_KEY_FEED_H_
+#define KINDRED_CACHE_KEY_FEED_H_
 
 #include <atomic>
 #include <cstddef>
@@ -70,4 +70,4 @@ class KeyFeed {
 
 }  // namespace kindred
 
-#endif  // KINDRED_REPLICA_KEY_FEED_H_
+#endif  // KINDRED_CACHE_KEY_FEED_H_

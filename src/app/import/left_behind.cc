@@ -1,4 +1,4 @@
-#include "follow/left_behind.h"
+#include "import/left_behind.h"
 
 #include <algorithm>
 #include <map>
@@ -61,10 +61,10 @@ void NameUsers(const redisReply& of_source, const redisReply& of_target,
 
 absl::StatusOr<std::vector<std::string>> NameWhatIsLeftBehind(RetryingClient& source,
                                                               RetryingClient& target) {
-  const CommandWords questions[] = {{"ACL", "LIST"},
-                                    {"CONFIG", "GET", "maxmemory"},
-                                    {"CONFIG", "GET", "maxmemory-policy"},
-                                    {"CONFIG", "GET", "notify-keyspace-events"}};
+  const RetryingClient::Command questions[] = {{"ACL", "LIST"},
+                                               {"CONFIG", "GET", "maxmemory"},
+                                               {"CONFIG", "GET", "maxmemory-policy"},
+                                               {"CONFIG", "GET", "notify-keyspace-events"}};
   const auto wanted = source.Run(0, questions, "");
   if (!wanted.ok()) return wanted.status();
   const auto present = target.Run(0, questions, "");
