@@ -144,6 +144,9 @@ void KindredFeed(Session& session, Args args, ReplyWriter& reply, uint64_t now_m
   reply.Integer(page->silent_nodes);
 }
 
+// Without the cursor, all calls are repeats of the first.
+AuditedCall AuditFeed(const CommandTable& commands, Args) { return AuditAsRead(commands, {}); }
+
 constexpr SessionCommand kTransferCommands[] = {
     {.row = {.name = "kindred|feed",
              .arity = -3,
@@ -158,7 +161,7 @@ constexpr SessionCommand kTransferCommands[] = {
      .run = KindredFeed,
      .question = FeedQuestion,
      .for_member = FeedForMember,
-     .audit = AuditAsRead},
+     .audit = AuditFeed},
     {.row = {.name = "kindred|expiry",
              .arity = -2,
              .flags = kFlagAdmin | kFlagNoScript | kFlagNoMulti,
