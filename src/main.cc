@@ -251,7 +251,8 @@ void AddLiveExportOptions(CLI::App* app, LiveExportOptions* options) {
 int Export(const CLI::App& app, BackupOptions options, const TlsOptions& tls,
            LiveExportOptions live) {
   options.skip_unknown = live.skip_unknown;
-  if (RefusesAddress(options.path)) return 1;
+  if (RefusesAddress(options.path, "; a node of the cluster comes first, and then the target"))
+    return 1;
   if (!IsRedisUrl(options.path))
     return RefusesUrlOptions(app, "target", kLiveExportGroup) ? 1 : RunExport(options, tls);
   for (const char* name : {"--redis", "--backup", "--partial"}) {

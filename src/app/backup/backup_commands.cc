@@ -43,11 +43,17 @@ RdbFormat FormatOf(const BackupOptions& options) {
 
 // Whoever empties that, to replace the node, would delete the backups too.
 absl::Status CheckIsNoDataDirectory(const std::string& path) {
-  if (std::error_code error;
-      !std::filesystem::exists(std::filesystem::path(path) / "CURRENT", error))
-    return absl::OkStatus();
-  return absl::InvalidArgumentError(
-      path + " is the data directory of a node; a backup needs a folder of its own");
+  std::error_code error;
+  for (auto folder =
+           std::filesystem::weakly_canonical(std::filesystem::absolute(path, error), error);
+       folder.has_relative_path(); folder = folder.parent_path()) {
+    if (std::filesystem::exists(folder / "CURRENT", error) &&
+        std::filesystem::exists(folder / "IDENTITY", error)) {
+      return absl::InvalidArgumentError(
+          folder.string() + " is the data directory of a node; a backup needs a folder outside it");
+    }
+  }
+  return absl::OkStatus();
 }
 
 class BackupCommand {

@@ -13,7 +13,6 @@ constexpr const char* kMinReplicas = "min-replicas-to-write";
 constexpr const char* kMaxReplicaLag = "min-replicas-max-lag";  // 0 turns the other one off
 constexpr const char* kUnreachableReplicas = "1000000";
 constexpr const char* kPauseLeaseMs = "10000";
-constexpr const char* kPauseForUnreachedMs = "86400000";
 constexpr std::chrono::milliseconds kRenewPauseEvery(2000);
 
 absl::StatusOr<ReplyList> RunOnce(const Connector& connect,
@@ -22,7 +21,7 @@ absl::StatusOr<ReplyList> RunOnce(const Connector& connect,
   if (!client.ok()) return client.status();
   auto replies = AskAll(*client, commands);
   for (size_t i = 0; replies.ok() && i < commands.size(); ++i) {
-    // A Kindred that misses a node has paused the others, which are a majority or take no writes.
+    // A Kindred that misses a node has acted at the others, without which that takes no write.
     if (commands[i][0] == "CLIENT" && StringIn(*(*replies)[i]).starts_with("TRYAGAIN")) continue;
     if (absl::Status error = ErrorFrom(client->name(), *(*replies)[i]); !error.ok()) return error;
   }
@@ -30,7 +29,6 @@ absl::StatusOr<ReplyList> RunOnce(const Connector& connect,
 }
 
 absl::Status TellAllServers(const WriterPause::Source& source, const CommandWords& command) {
-  if (source.connect_to_all) return RunOnce(source.connect_to_all, {command}).status();
   absl::Status status;
   for (const WriterPause::Server& server : source.servers)
     status.Update(RunOnce(server.connect, {command}).status());
@@ -42,22 +40,27 @@ CommandWords PauseWritesFor(const char* ms) { return {"CLIENT", "PAUSE", ms, "WR
 }  // namespace
 
 absl::Status WriterPause::Check(const Source& source) {
-  const Connector& connect =
-      source.connect_to_all ? source.connect_to_all : source.servers.front().connect;
-  const auto settings = RunOnce(connect, {{"CONFIG", "GET", kMinReplicas}});
+  const Connector& connect = source.servers.front().connect;
+  const auto settings =
+      RunOnce(connect, {source.is_kindred ? CommandWords{"KINDRED", "WRITES"}
+                                          : CommandWords{"CONFIG", "GET", kMinReplicas}});
   absl::Status status = settings.status();
   if (status.ok()) {
-    const std::string value(StringIn(FieldIn(*settings->front(), kMinReplicas)));
-    status = RunOnce(connect, {{"CONFIG", "SET", kMinReplicas, value},
-                               {"CLIENT", "KILL", "ADDR", "0.0.0.0:0"},
-                               PauseWritesFor("0")})
-                 .status();
+    const redisReply& present = *settings->front();
+    std::vector<CommandWords> probes = {{"CLIENT", "KILL", "ADDR", "0.0.0.0:0"},
+                                        PauseWritesFor("0")};
+    if (source.is_kindred) {
+      probes.push_back({"KINDRED", "WRITES", StringIn(present) == "refused" ? "REFUSE" : "ALLOW"});
+      probes.push_back({"ACL", "USERS"});
+    } else {
+      probes.push_back(
+          {"CONFIG", "SET", kMinReplicas, std::string(StringIn(FieldIn(present, kMinReplicas)))});
+    }
+    status = RunOnce(connect, probes).status();
   }
   if (!absl::IsFailedPrecondition(status)) return status;
-  return absl::FailedPreconditionError(
-      fmt::format("--pause-writers needs CLIENT PAUSE WRITE, CLIENT KILL and CONFIG in the source: "
-                  "{}",
-                  std::string(status.message())));
+  return absl::FailedPreconditionError("the source does not allow --pause-writers: " +
+                                       std::string(status.message()));
 }
 
 WriterPause::~WriterPause() {
@@ -89,28 +92,33 @@ absl::Status WriterPause::Pause() {
   return status;
 }
 
-// The pause of a Kindred also covers the nodes that cannot be reached from here, or that return.
-// So it takes the place of the refusal there.
 absl::Status WriterPause::Refuse() {
+  absl::Status status;
   for (const Server& server : source_.servers) {
-    absl::Status status = RefuseAt(server);
-    if (status.ok()) continue;
-    if (!source_.connect_to_all) return status;
-    unreached_.push_back(server.name);
+    if (status.ok()) status = source_.is_kindred ? RefuseAtKindred(server) : RefuseAtRedis(server);
   }
-  if (unreached_.empty()) return absl::OkStatus();
-  renewer_ = {};
-  return TellAllServers(source_, PauseWritesFor(kPauseForUnreachedMs));
+  return status;
 }
 
-absl::Status WriterPause::RefuseAt(const Server& server) {
+// CLIENT KILL reaches all nodes if it names a user.
+absl::Status WriterPause::RefuseAtKindred(const Server& server) {
+  refusing_.push_back({&server, {"KINDRED", "WRITES", "ALLOW"}});
+  const auto replies = RunOnce(server.connect, {{"KINDRED", "WRITES", "REFUSE"}, {"ACL", "USERS"}});
+  if (!replies.ok()) return replies.status();
+  std::vector<CommandWords> kills;
+  for (const redisReply* user : ElementsIn(*replies->back()))
+    kills.push_back({"CLIENT", "KILL", "USER", std::string(StringIn(*user))});
+  return RunOnce(server.connect, kills).status();
+}
+
+absl::Status WriterPause::RefuseAtRedis(const Server& server) {
   const auto settings = RunOnce(server.connect, {{"CONFIG", "GET", "min-replicas-*"}});
   if (!settings.ok()) return settings.status();
   const std::string before(StringIn(FieldIn(*settings->front(), kMinReplicas)));
   std::vector<CommandWords> commands = {{"CONFIG", "SET", kMinReplicas, kUnreachableReplicas},
                                         {"CLIENT", "KILL", "TYPE", "NORMAL"},
                                         {"CLIENT", "KILL", "TYPE", "PUBSUB"}};
-  if (!source_.connect_to_all && StringIn(FieldIn(*settings->front(), kMaxReplicaLag)) == "0")
+  if (StringIn(FieldIn(*settings->front(), kMaxReplicaLag)) == "0")
     commands.insert(commands.begin(), CommandWords{"CONFIG", "SET", kMaxReplicaLag, "10"});
   // A run that was killed may have left its own value.
   refusing_.push_back(
@@ -122,27 +130,23 @@ void WriterPause::Keep() {
   renewer_ = {};
   say_(fmt::format("writes were paused for {:.1f} s",
                    static_cast<double>(SteadyTimeMs() - std::exchange(begun_ms_, 0)) / 1000));
-  if (unreached_.empty()) {
-    TellAllServers(source_, {"CLIENT", "UNPAUSE"}).IgnoreError();  // It ends by itself, too.
-    return say_(fmt::format(
-        "the source has disconnected its clients, and refuses writes until it restarts or gets "
-        "CONFIG SET {} 0",
-        kMinReplicas));
-  }
-  say_(fmt::format(
-      "{} could not be told to refuse writes, so the source stays paused for a day, or until "
-      "CLIENT UNPAUSE",
-      absl::StrJoin(unreached_, ", ")));
+  TellAllServers(source_, {"CLIENT", "UNPAUSE"}).IgnoreError();  // It ends by itself, too.
+  say_(fmt::format("the source has disconnected its clients, and refuses writes until {}",
+                   source_.is_kindred
+                       ? "KINDRED WRITES ALLOW"
+                       : "a restart, or CONFIG SET min-replicas-to-write 0 at each master"));
 }
 
 absl::Status CheckTakesWrites(RetryingClient& target) {
-  const auto setting = target.Ask(0, {"CONFIG", "GET", kMinReplicas}, "");
-  if (!setting.ok() || StringIn(FieldIn(**setting, kMinReplicas)) != kUnreachableReplicas)
-    return setting.status();
-  return absl::FailedPreconditionError(
-      fmt::format("the target refuses writes since a switch-over; see that no client writes to it, "
-                  "and run CONFIG SET {} 0 at each of its nodes",
-                  kMinReplicas));
+  const CommandWords questions[] = {{"CONFIG", "GET", kMinReplicas}, {"KINDRED", "WRITES"}};
+  const auto replies = target.Run(0, questions, "");
+  if (!replies.ok()) return replies.status();
+  const bool is_kindred = StringIn(*replies->back()) == "refused";
+  if (!is_kindred && StringIn(FieldIn(*replies->front(), kMinReplicas)) != kUnreachableReplicas)
+    return absl::OkStatus();
+  return absl::FailedPreconditionError(fmt::format(
+      "the target refuses writes since a switch-over; see that no client writes to it, and run {}",
+      is_kindred ? "KINDRED WRITES ALLOW" : "CONFIG SET min-replicas-to-write 0 at each master"));
 }
 
 std::string_view FollowingText(bool pauses_writers) {

@@ -1,7 +1,7 @@
 // Stops the clients of a Redis or a Kindred from writing, for a switch-over. First their writes
 // only wait (CLIENT PAUSE), which is renewed, and so ends soon if this process dies. Then the
-// servers refuse writes (min-replicas-to-write), and their clients are disconnected. Unless the
-// switch-over succeeds, both are undone.
+// servers refuse writes, and their clients are disconnected: a Redis by min-replicas-to-write, and
+// a Kindred by KINDRED WRITES. Unless the switch-over succeeds, both are undone.
 //
 // Exactness does not depend on the pause: the last changes are fetched after Refuse.
 //
@@ -28,8 +28,8 @@ class WriterPause {
     Connector connect;
   };
   struct Source {
-    std::vector<Server> servers;  // that take writes
-    Connector connect_to_all;     // for a Kindred, where any node pauses all; else null
+    std::vector<Server> servers;  // the masters, or any one node of a Kindred
+    bool is_kindred = false;
   };
   using Say = std::function<void(std::string_view line)>;
 
@@ -53,13 +53,13 @@ class WriterPause {
     CommandWords undo;
   };
 
-  absl::Status RefuseAt(const Server& server);
+  absl::Status RefuseAtRedis(const Server& server);
+  absl::Status RefuseAtKindred(const Server& server);
 
   const Source source_;
   const Say say_;
   uint64_t begun_ms_ = 0;  // 0: there is nothing to undo
   std::vector<Refusing> refusing_;
-  std::vector<std::string> unreached_;
   std::jthread renewer_;
 };
 

@@ -32,13 +32,12 @@ std::map<std::string, AclRules> RulesByUser(const redisReply& lines) {
   return users;
 }
 
-// Servers write the same permissions in different ways, so only these are compared.
-std::set<std::string> LoginRules(const AclRules& rules) {
-  std::set<std::string> login;
-  for (const std::string& rule : rules) {
-    if (rule == "on" || rule == "nopass" || rule.starts_with('#')) login.insert(rule);
-  }
-  return login;
+// Without those that only restate what a new user has, which servers list in different ways.
+std::set<std::string> EffectiveRules(const AclRules& rules) {
+  std::set<std::string> effective(rules.begin(), rules.end());
+  for (const char* usual : {"sanitize-payload", "resetchannels", "alldbs", "-@all"})
+    effective.erase(usual);
+  return effective;
 }
 
 void NameUsers(const redisReply& of_source, const redisReply& of_target,
@@ -49,7 +48,8 @@ void NameUsers(const redisReply& of_source, const redisReply& of_target,
   }
   const auto present = RulesByUser(of_target);
   for (const auto& [name, rules] : RulesByUser(of_source)) {
-    if (present.contains(name) && LoginRules(present.at(name)) == LoginRules(rules)) continue;
+    if (present.contains(name) && EffectiveRules(present.at(name)) == EffectiveRules(rules))
+      continue;
     std::string& line = lines->emplace_back(
         fmt::format("the user {} is not copied; in the target, run: ACL SETUSER {} reset",
                     Quoted(name), TypedWord(name)));

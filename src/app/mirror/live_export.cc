@@ -10,6 +10,7 @@
 #include "fmt/format.h"
 #include "follow/redis_url.h"
 #include "follow/stop_requests.h"
+#include "follow/writer_pause.h"
 #include "import/left_behind.h"
 #include "mirror/mirror.h"
 #include "mirror/verify_export.h"
@@ -25,6 +26,10 @@ constexpr uint64_t kQuietSourceMs = 1000;
 // The news of a write can come late, so one alone does not prove that clients still write.
 constexpr int kSwitchOverAttempts = 3;
 constexpr uint64_t kLateNewsMs = 300;
+
+bool MayPass(const absl::Status& status) {
+  return absl::IsUnavailable(status) || absl::IsAborted(status);
+}
 
 class LiveExport {
  public:
@@ -43,7 +48,7 @@ class LiveExport {
     if (options_.verify && !options_.follow && !options_.replace && !options_.update)
       return OnlyVerify();
     absl::Status status = CheckSource();
-    if (status.ok() && options_.pause_writers) status = WriterPause::Check(cluster_.Writers());
+    if (status.ok() && options_.pause_writers) status = WriterPause::Check(Writers());
     if (status.ok()) status = RunAttempts();
     if (!status.ok() && claim_.run != 0)
       display_.Say("The export has not finished. Run the same command to resume it.");
@@ -73,8 +78,7 @@ class LiveExport {
       Mirror mirror(cluster_, target_, {options_.bytes_per_s, options_.verify}, display_,
                     is_interrupted_);
       absl::Status status = mirror.CauseOf(Attempt(mirror));
-      const bool may_pass = absl::IsUnavailable(status) || absl::IsAborted(status);
-      if (!may_pass || claim_.run == 0 || SteadyTimeMs() > deadline_ms) return status;
+      if (!MayPass(status) || claim_.run == 0 || SteadyTimeMs() > deadline_ms) return status;
       if (!options_.follow)
         deadline_ms = std::min(deadline_ms, SteadyTimeMs() + kSingleCopyRetryMs);
       if (status != std::exchange(last_failure_, status))
@@ -142,10 +146,10 @@ class LiveExport {
   // Whatever may fail comes before the refusal, so that clients notice only a delay if it does.
   absl::Status SwitchOverWithPause(Mirror& mirror) {
     absl::Status status = mirror.PrepareSwitchOver();
-    if (status.ok()) status = cluster_.Connect().status();
+    if (status.ok()) status = CheckHoldsAll(mirror);
     if (!status.ok()) return status;
     display_.Say("the pause will take " + mirror.SwitchOverEstimate());
-    WriterPause pause(cluster_.Writers(), [this](std::string_view line) { display_.Say(line); });
+    WriterPause pause(Writers(), [this](std::string_view line) { display_.Say(line); });
     status = pause.Pause();
     if (status.ok()) status = options_.verify ? mirror.Complete() : mirror.CatchUp(0);
     if (status.ok()) status = CheckCopy(mirror);
@@ -154,7 +158,14 @@ class LiveExport {
     if (status.ok()) status = CheckOmissions(mirror);
     if (status.ok()) status = Release(mirror);
     if (status.ok()) pause.Keep();
-    return status;
+    status = mirror.CauseOf(status);
+    if (!MayPass(status)) return status;
+    // Another pause would come at a time that nobody has chosen.
+    return absl::FailedPreconditionError(std::string(status.message()));
+  }
+
+  WriterPause::Source Writers() {
+    return {{{options_.address, [this] { return cluster_.Connect(); }}}, /*is_kindred=*/true};
   }
 
   absl::Status CheckOmissions(Mirror& mirror) const {
@@ -167,8 +178,7 @@ class LiveExport {
                        mirror.omissions().size());
   }
 
-  absl::Status CheckCopy(Mirror& mirror) {
-    display_.Hide();
+  absl::Status CheckHoldsAll(Mirror& mirror) {
     if (absl::Status status = CheckOmissions(mirror); !status.ok()) return status;
     const auto lacks_index = NameWhatIsMissing(mirror);
     if (!lacks_index.ok()) return lacks_index.status();
@@ -176,7 +186,13 @@ class LiveExport {
       return absl::FailedPreconditionError(
           "the target lacks a search index; --skip-unknown accepts that");
     }
-    if (!options_.verify) return absl::OkStatus();
+    return absl::OkStatus();
+  }
+
+  absl::Status CheckCopy(Mirror& mirror) {
+    display_.Hide();
+    if (absl::Status status = CheckHoldsAll(mirror); !status.ok() || !options_.verify)
+      return status;
     return VerifyExport(cluster_, mirror.target(), mirror.omissions(), options_.bytes_per_s,
                         is_interrupted_);
   }

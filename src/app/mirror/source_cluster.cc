@@ -80,20 +80,6 @@ RetryingClient SourceCluster::NewClient(IsCancelled is_cancelled) {
   return RetryingClient([this] { return Connect(); }, std::move(is_cancelled), kPatient);
 }
 
-// A single node may tell an address at which it cannot be reached from here.
-WriterPause::Source SourceCluster::Writers() {
-  WriterPause::Source writers{{}, [this] { return Connect(); }};
-  const std::lock_guard lock(mutex_);
-  for (const auto& [id, address] : nodes_) {
-    const Connector connect = [this, at = address] {
-      return options_.Open(at, kNodeConnectTimeoutMs);
-    };
-    writers.servers.push_back({fmt::format("{}:{}", address.host, address.port),
-                               nodes_.size() == 1 ? writers.connect_to_all : connect});
-  }
-  return writers;
-}
-
 SourceNodeIds SourceCluster::node_ids() const {
   const std::lock_guard lock(mutex_);
   SourceNodeIds ids;

@@ -14,7 +14,6 @@
 #include "base/mutex.h"
 #include "follow/import_state.h"
 #include "follow/pipeline.h"
-#include "follow/writer_pause.h"
 
 namespace kindred {
 
@@ -33,8 +32,6 @@ class SourceCluster {
   RetryingClient NewClient(IsCancelled is_cancelled);
 
   SourceNodeIds node_ids() const;
-  // Its nodes are those that the last connection has found.
-  WriterPause::Source Writers();
 
  private:
   using ClusterPorts = std::map<std::string, HostAndPort>;  // by node id

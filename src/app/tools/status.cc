@@ -66,6 +66,7 @@ struct ClusterStatus {
   bool is_moving = false;
   bool is_recovering = false;
   bool is_expiry_suspended = false;
+  bool refuses_writes = false;
   std::set<std::string> awaited;       // by the change in progress
   int64_t blocked_by_move = 0;         // vnodes
   std::set<std::string> broken_links;  // as INFO tells them
@@ -259,6 +260,7 @@ absl::StatusOr<ClusterStatus> AskCluster(const HostAndPort& address,
   NoteUpgrade(*info, &status);
   const auto suspensions = face->Ask({"KINDRED", "EXPIRY"});
   status.is_expiry_suspended = suspensions.ok() && (*suspensions)->elements > 0;
+  status.refuses_writes = face->AskText({"KINDRED", "WRITES"}).value_or("") == "refused";
   for (NodeRow& node : status.nodes) AskNode(connection, &node, &status);
   const auto shards = face->Ask({"KINDRED", "PLACEMENT"});
   if (!shards.ok()) return shards.status();
@@ -453,6 +455,11 @@ void Print(const ClusterStatus& status) {
   }
   if (!hints.empty()) fmt::print("\n{}", KeptHintsText(hints));
   if (std::ranges::none_of(status.nodes, &NodeRow::is_outdated)) PrintKeptKeys(status.nodes);
+  if (status.refuses_writes) {
+    fmt::print(
+        "\nWarning: all writes are refused, as after a switch-over to another server. KINDRED "
+        "WRITES ALLOW ends that.\n");
+  }
   if (status.is_expiry_suspended) {
     fmt::print(
         "\nWarning: no key expires, because an import runs or was interrupted. KINDRED EXPIRY "

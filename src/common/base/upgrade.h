@@ -19,6 +19,7 @@ inline constexpr uint8_t kFormatOfTlsOnlyLinks = 7;
 inline constexpr uint8_t kFormatOfSuspendedExpiry = 7;
 inline constexpr uint8_t kFormatOfDatabaseRules = 7;
 inline constexpr uint8_t kFormatOfOwnerPages = 7;
+inline constexpr uint8_t kFormatOfRefusedWrites = 7;
 
 // What a cluster of this format gains by being finalized. Empty: it is finalized.
 inline std::string FinalizeEnables(uint8_t format) {

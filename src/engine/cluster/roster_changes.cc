@@ -69,7 +69,7 @@ bool RosterChanges::IsOrdered(const ClusterView& view) const {
 // Returns the text of the next roster.
 std::string RosterChanges::Edit(const Roster& base, Batch& batch) {
   RosterSections sections{std::string(base.users()), std::string(base.functions()),
-                          std::string(base.indexes()), base.suspensions()};
+                          std::string(base.indexes()), base.suspensions(), base.refuses_writes()};
   for (Pending& pending : batch) {
     pending.reply.clear();
     ReplyWriter reply(&pending.reply, pending.change.protocol);

@@ -127,7 +127,6 @@ class Shared {
   LinkBacklog dialed_backlog_;
   Pacer pacer_;
   Eviction eviction_;
-  MinReplicas min_replicas_;
   Floors floors_;
   KnownNodes known_nodes_;
   Decisions decisions_;
@@ -149,6 +148,7 @@ class Shared {
   Holds holds_;
   FlushWatermarks flushes_;
   CurrentRoster roster_;
+  MinReplicas min_replicas_{roster_.refuses_writes()};
   CallMaker calls_;
   Primaries primaries_;
   HeldSnapshots snapshots_{settings_, store_};

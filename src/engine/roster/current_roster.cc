@@ -49,6 +49,7 @@ void NoteChangedLibraries(const FunctionLibraries::Map& before, const FunctionLi
 CurrentRoster::CurrentRoster(const Deps& deps, const Roster& stored)
     : deps_(deps),
       suspends_expiry_(!stored.suspensions().empty()),
+      refuses_writes_(stored.refuses_writes()),
       roster_(std::make_shared<const Roster>(stored)) {}
 
 CurrentRoster::Snapshot CurrentRoster::snapshot() const {
@@ -67,6 +68,7 @@ uint64_t CurrentRoster::StoreLocked(Roster roster) {
   NoteDeletedUsers(roster_->users(), roster.users(), deleted_users_);
   roster_ = std::make_shared<const Roster>(std::move(roster));
   suspends_expiry_.store(!roster_->suspensions().empty(), std::memory_order_release);
+  refuses_writes_ = roster_->refuses_writes();
   const auto libraries = deps_.scripts.libraries();
   deps_.scripts.set_libraries(roster_->functions());
   NoteChangedLibraries(libraries->all(), deps_.scripts.libraries()->all(), changed_libraries_);

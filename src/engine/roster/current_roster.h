@@ -41,6 +41,7 @@ class CurrentRoster {
   Snapshot snapshot() const;
   uint64_t generation() const { return generation_.load(std::memory_order_acquire); }
   bool suspends_expiry() const { return suspends_expiry_.load(std::memory_order_acquire); }
+  const std::atomic<bool>& refuses_writes() const { return refuses_writes_; }
   // What others are told of it. Nothing while this node is alone: a cluster that it joins keeps its
   // own.
   std::optional<RosterVersion> told() const;
@@ -66,6 +67,7 @@ class CurrentRoster {
   const Deps deps_;
   std::atomic<uint64_t> generation_{1};
   std::atomic<bool> suspends_expiry_;
+  std::atomic<bool> refuses_writes_;
   ExpectedRepeats changed_libraries_;
   ExpectedRepeats deleted_users_;
   RosterDoubt doubt_;

@@ -1,6 +1,6 @@
 // Redis's min-replicas-to-write: this node refuses a client's write unless that many replicas of
 // the key are alive besides its primary. It is checked before the write; W says how many acks the
-// write waits for.
+// write waits for. All writes are refused in the same way while the roster says so.
 //
 // Threads: any.
 #ifndef KINDRED_STATE_MIN_REPLICAS_H_
@@ -17,10 +17,14 @@ namespace kindred {
 
 class MinReplicas {
  public:
+  // `refuses_all` outlives it.
+  explicit MinReplicas(const std::atomic<bool>& refuses_all) : refuses_all_(refuses_all) {}
+
   void Set(uint32_t others) { others_.store(others, std::memory_order_relaxed); }
 
   // A command that names no key may write any.
   bool AreLacking(const ClusterView& view, const CommandRow& row, Args args) const {
+    if (refuses_all_.load(std::memory_order_relaxed)) return true;
     const uint32_t others = others_.load(std::memory_order_relaxed);
     if (others == 0) return false;
     const Topology& topology = view.topology();
@@ -36,6 +40,7 @@ class MinReplicas {
   }
 
  private:
+  const std::atomic<bool>& refuses_all_;
   std::atomic<uint32_t> others_{0};
 };
 

@@ -1,6 +1,6 @@
-// What live imports and exports need of the whole cluster. KINDRED EXPIRY suspends expiry
-// (ExpirySuspensions in membership/roster.h), and KINDRED FEED tells the keys that have changed
-// (node/feed_reading.h).
+// What live imports and exports need of the whole cluster. KINDRED EXPIRY suspends expiry, and
+// KINDRED WRITES refuses writes (membership/roster.h). KINDRED FEED tells the keys that have
+// changed (node/feed_reading.h).
 #include <algorithm>
 #include <cstdint>
 #include <optional>
@@ -101,6 +101,30 @@ AuditedCall AuditExpiry(const CommandTable& commands, Args words) {
   return is_counted ? AuditAsRead(commands, words) : AuditAsChange(commands, words);
 }
 
+void KindredWrites(Session& session, Args args, ReplyWriter& reply, uint64_t) {
+  if (args.size() == 2)
+    return reply.Bulk(session.server().shared().roster().refuses_writes() ? "refused" : "allowed");
+  const bool refuses = SameWord(args[2], "refuse");
+  if (args.size() != 3 || !(refuses || SameWord(args[2], "allow")))
+    return reply.Error(SubcommandSyntax(args[1], "KINDRED"));
+  if (session.node().view().data_format() < kFormatOfRefusedWrites) {
+    return reply.Error(
+        "ERR refusing writes needs a finalized upgrade: upgrade all nodes, and run `kindred "
+        "finalize`");
+  }
+  RosterChange change;
+  change.edit = [refuses](RosterSections* sections, ReplyWriter& edited) {
+    sections->refuses_writes = refuses;
+    edited.Simple("OK");
+    return true;
+  };
+  session.ChangeRoster(std::move(change));
+}
+
+AuditedCall AuditWrites(const CommandTable& commands, Args words) {
+  return words.empty() ? AuditAsRead(commands, words) : AuditAsChange(commands, words);
+}
+
 std::optional<FeedRead> ParseFeedRead(Server& server, Args args) {
   const bool is_final = args.size() == 4 && SameWord(args[3], "final");
   auto places = FeedRead::ParseCursor(args[2]);
@@ -148,6 +172,16 @@ void KindredFeed(Session& session, Args args, ReplyWriter& reply, uint64_t now_m
 AuditedCall AuditFeed(const CommandTable& commands, Args) { return AuditAsRead(commands, {}); }
 
 constexpr SessionCommand kTransferCommands[] = {
+    {.row = {.name = "kindred|writes",
+             .arity = -2,
+             .flags = kFlagAdmin | kFlagNoScript | kFlagNoMulti,
+             .summary = "Tells or sets whether all nodes refuse writes, as after a switch-over.",
+             .since = "0.5.0",
+             .group = "server",
+             .complexity = "O(1)",
+             .arguments = "[action=REFUSE|ALLOW]"},
+     .run = KindredWrites,
+     .audit = AuditWrites},
     {.row = {.name = "kindred|feed",
              .arity = -3,
              .flags =

@@ -10,7 +10,7 @@ namespace {
 constexpr uint8_t kRosterFormat = 1;
 
 struct RosterRest {
-  std::string_view indexes, suspensions, functions;
+  std::string_view indexes, suspensions, refusal, functions;
 };
 
 RosterRest RestOf(const Roster& roster) {
@@ -25,7 +25,8 @@ RosterRest RestOf(const Roster& roster) {
   };
   const std::string_view indexes = take_section();
   const std::string_view suspensions = take_section();
-  return {indexes, suspensions, rest};
+  const std::string_view refusal = take_section();
+  return {indexes, suspensions, refusal, rest};
 }
 
 }  // namespace
@@ -39,6 +40,8 @@ std::string_view Roster::indexes() const { return RestOf(*this).indexes; }
 
 std::string_view Roster::functions() const { return RestOf(*this).functions; }
 
+bool Roster::refuses_writes() const { return !RestOf(*this).refusal.empty(); }
+
 ExpirySuspensions Roster::suspensions() const {
   ExpirySuspensions all;
   for (ByteReader in(RestOf(*this).suspensions); in.ok() && in.remaining() > 0;) {
@@ -51,13 +54,14 @@ ExpirySuspensions Roster::suspensions() const {
 std::string Roster::Join(const RosterSections& sections) {
   std::string text = sections.users;
   ByteWriter out(&text);
-  const bool has_indexes = !sections.indexes.empty() || !sections.suspensions.empty();
+  const bool has_suspensions = !sections.suspensions.empty() || sections.refuses_writes;
+  const bool has_indexes = !sections.indexes.empty() || has_suspensions;
   if (has_indexes || !sections.functions.empty()) out.U8(0);
   if (has_indexes) {
     out.U8(0);
     out.Bytes(sections.indexes);
   }
-  if (!sections.suspensions.empty()) {
+  if (has_suspensions) {
     std::string bytes;
     ByteWriter each(&bytes);
     for (const auto& [name, until_ms] : sections.suspensions) {
@@ -66,6 +70,10 @@ std::string Roster::Join(const RosterSections& sections) {
     }
     out.U8(0);
     out.Bytes(bytes);
+  }
+  if (sections.refuses_writes) {
+    out.U8(0);
+    out.Bytes("w");
   }
   out.Raw(sections.functions);
   return text;

@@ -4,7 +4,7 @@
 // Who may do what in the cluster (its users, their passwords and permissions), and the functions
 // and search indexes that it knows, as one versioned value that the core carries without reading
 // it; acl/acl_users.h and script/function_libraries.h know what the text says. It also says
-// whether expiry is suspended.
+// whether expiry is suspended, and whether writes are refused.
 //
 // Every member keeps a copy, and takes any later version that it hears of. cluster/roster_changes.h
 // says how versions are made.
@@ -37,6 +37,7 @@ struct RosterSections {
   std::string functions;
   std::string indexes = {};
   ExpirySuspensions suspensions = {};
+  bool refuses_writes = false;  // of clients, as after a switch-over to another server
   // Not a part of the text. An edit sets it if its reply has to be an error unless every member has
   // stored the result.
   bool needs_all_members = false;
@@ -53,14 +54,16 @@ class Roster {
   uint64_t time() const { return version_.time; }
   const std::string& text() const { return text_; }
 
-  //   text        := users [0x00 [0x00 indexes:bytes [0x00 suspensions:bytes]] functions]
+  //   text        := users [0x00 [0x00 indexes:bytes [0x00 suspensions:bytes [refusal]]] functions]
   //   suspensions := (name:bytes until_ms:u64)*              needs kFormatOfSuspendedExpiry
+  //   refusal     := 0x00 "w":bytes                          needs kFormatOfRefusedWrites
   // See indexing/catalogs.h and script/function_libraries.h. Release 0.2.0 takes the indexes for
   // two malformed libraries, and skips them.
   std::string_view users() const { return std::string_view(text_).substr(0, text_.find('\0')); }
   std::string_view indexes() const;
   std::string_view functions() const;
   ExpirySuspensions suspensions() const;
+  bool refuses_writes() const;
   static std::string Join(const RosterSections& sections);
 
   // [1][time u64][text]

@@ -8,7 +8,7 @@ import signal
 import threading
 import time
 
-from kindred import Cluster, ReplyError, info, run, wait_until
+from kindred import Cluster, ReplyError, info, run, run_binary, wait_until
 from live_import import (Export, Import, assert_equal, fill, run_all, start_node, start_redis,
                          start_redis_cluster, writing)
 from redis_contents import check_same_contents, pairs
@@ -93,22 +93,31 @@ def test_an_export_pauses_and_refuses_the_writers_of_all_nodes(directory):
         for command in (("set", "k", 1), ("eval", "return redis.call('set', 'k', 1)", 0)):
             assert "NOREPLICAS" in refusal(node, *command)
     check_same_contents(cluster[0], redis)
-    Import(directory, redis, cluster[0], "--follow", "--replace").ends(1, "min-replicas-to-write 0")
+    Import(directory, redis, cluster[0], "--follow", "--replace").ends(1, "KINDRED WRITES ALLOW")
 
 
-def test_with_a_node_down_the_source_stays_paused(directory):
+def test_the_refusal_outlasts_restarts_and_covers_a_node_that_was_down(directory):
     cluster, redis = Cluster(directory, 3).start(), start_redis(directory)
     fill(cluster[0])
     with counting(cluster[0], cluster[1]) as told:
         running = Export(directory, cluster[0], redis, "--follow", "--pause-writers")
         running.wait_for("following")
         cluster[2].kill()
-        running.wait_for("comparing all keys").switch_over().ends(0, "stays paused")
+        running.wait_for("comparing all keys").switch_over()
     check_has_counts(redis, told)
     check_same_contents(cluster[0], redis)
     cluster[2].start().wait_ready()
-    with contextlib.suppress(TimeoutError), cluster[2].client(timeout=1) as client:
-        assert isinstance(client.pipeline([("set", "late", 1)])[0], ReplyError)
+    assert "NOREPLICAS" in refusal(cluster[2], "set", "late", 1)
+    for node in cluster:
+        node.kill()
+    for node in cluster:
+        node.start()
+    cluster.wait_ready()
+    assert all("NOREPLICAS" in refusal(node, "set", "late", 1) for node in cluster)
+    assert "KINDRED WRITES ALLOW" in run_binary("status", f"127.0.0.1:{cluster[1].port}")[1]
+    run_all(cluster[1], ("kindred", "writes", "allow"))
+    for node in cluster:
+        run_all(node, ("set", "late", 1), ("fcall", "first", 0))
 
 
 def test_writers_are_released_if_the_switch_over_fails(directory):
@@ -117,7 +126,12 @@ def test_writers_are_released_if_the_switch_over_fails(directory):
     with counting(node) as told:
         running = Export(directory, node, redis, "--follow", "--pause-writers")
         running.wait_for("following").signal(signal.SIGINT)
-        running.ends(1, "writers are paused", "takes writes again", "--skip-unknown")
+        assert "paused" not in running.ends(1, "--skip-unknown").log_text()
+        running = Export(directory, node, redis, "--follow", "--pause-writers", "--skip-unknown", "--verify")
+        running.wait_for("following")
+        run_all(redis, ("set", "stray", 1))
+        running.signal(signal.SIGINT)
+        running.ends(1, "writers are paused", "takes writes again", '"stray"')
         before = dict(told)
         wait_until(lambda: told["{b}count"] > before["{b}count"] + 1)
 
@@ -145,7 +159,7 @@ def test_pausing_needs_a_master_that_allows_it(directory):
     replica = start_redis(directory, "replica", "--replicaof", "127.0.0.1", redis.port)
     Import(directory, replica, node, "--follow", "--pause-writers").ends(1, "needs the master")
     run_all(redis, ("acl", "setuser", "default", "-client|pause"))
-    Import(directory, redis, node, "--follow", "--pause-writers").ends(1, "needs CLIENT PAUSE")
+    Import(directory, redis, node, "--follow", "--pause-writers").ends(1, "does not allow --pause-writers")
     assert run_all(node, ("select", 15), ("dbsize",)) == 0
 
 
@@ -200,7 +214,8 @@ def test_users_and_settings_are_named_with_commands_that_work(directory):
     run_all(node, *map(shlex.split, commands))
     assert run_all(node, ("auth", "app", "s3cret"), ("set", "log:1", 1), ("get", "app:k")) == b"1"
     assert "not copied" not in Import(directory, redis, node).ends(0).log_text()
-    run_all(node, ("del", "log:1"))
+    run_all(node, ("del", "log:1"), ("acl", "setuser", "app", "+@all"))
+    Import(directory, redis, node).ends(0, 'the user "app"')
     assert_equal(directory, node, redis)
 
 
