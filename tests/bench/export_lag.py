@@ -83,10 +83,6 @@ def measure(folder: str, options: argparse.Namespace) -> None:
             run_all(cluster[0], ("zadd", "ranks", *(x for n in some for x in (n, f"member:{n:012}"))),
                     ("rpush", "queue", *(f"{n:0100}" for n in some)))
 
-    def allow_writes() -> None:
-        for server in (*cluster, peer):
-            run_all(server, ("config", "set", "min-replicas-to-write", 0))
-
     peer = start_peer(folder, "peer")
     cluster = kindred.Cluster(folder, 3, ("--threads", max(1, (os.cpu_count() or 1) // 3))).start()
     load(cluster.servers, "set", 16, options.keys, "--fill")
@@ -103,7 +99,7 @@ def measure(folder: str, options: argparse.Namespace) -> None:
     for name, commands in (("export", []), ("export, busy large keys", busy)):
         run_all(peer, ("flushall",))
         measure_pause(name, cluster[1], Export(folder, cluster[0], peer, *flags), options.keys, commands)
-        allow_writes()
+        run_all(cluster[0], ("kindred", "writes", "allow"))
     measure_pause("import, busy large keys", peer, Import(folder, peer, cluster[0], *flags),
                   options.keys, busy)
 

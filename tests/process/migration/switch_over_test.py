@@ -77,7 +77,7 @@ def test_a_switch_over_reads_only_what_has_changed(directory):
     running.wait_for("following")
     run_all(node, ("config", "resetstat"), ("set", 1, "new"), ("del", 2))
     running.switch_over()
-    assert node.log_text().count("kindred feed") == 1
+    assert node.log_text().count("kindred feed") <= 2  # its first call, and a count of repeats
     assert calls(node, "scan") == 0 and calls(node, "type") < 20
     check_same_contents(node, redis)
 

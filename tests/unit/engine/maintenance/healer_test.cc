@@ -103,7 +103,8 @@ TEST_F(HealerTest, OneWalkCountsManyVnodesOverSeveralPages) {
   Run({"flushdb"}, 1);
   Pass(200);
   EXPECT_EQ(Total().keys, kKeys);
-  EXPECT_EQ(store_.Scan({.from = {}, .until = {}, .entries_max = 2 * kKeys}).size(), size_t{kKeys});
+  EXPECT_EQ(store_.Scan({.from = {}, .until = {}, .entries_max = size_t{2} * kKeys}).size(),
+            size_t{kKeys});
 }
 
 // Each scrub step reads the keys of one vnode.
