@@ -16,8 +16,8 @@ from snapshots import (LIBRARY, address, cluster_in, digest, fails, fill_all_typ
 
 def test_backups_are_listed_without_reading_them(directory):
     node, folder = cluster_in(directory, "a", 1)[0], pathlib.Path(directory, "backups")
-    for folder in (node.directory, f"{node.directory}/below/it"):
-        fails("data directory of a node", "backup", address(node), folder)
+    for inside in (node.directory, f"{node.directory}/below/it"):
+        fails("data directory of a node", "backup", address(node), inside)
     assert not list(pathlib.Path(node.directory).glob("*.data"))
     taken = [succeeds("backup", address(node), folder).splitlines()[-1] for _ in range(3)]
     (folder / "000001.data").write_text("not read")
