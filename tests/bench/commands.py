@@ -8,12 +8,14 @@ import collections
 import contextlib
 import dataclasses
 import itertools
+import pathlib
 import re
 import sys
 import time
 from statistics import median
 
 sys.dont_write_bytecode = True
+import command_chart  # noqa: E402
 import servers  # noqa: E402
 from command_rows import FAMILIES  # noqa: E402
 from command_runner import CommandTable, Connection, Cost, RowError, Run, Side  # noqa: E402
@@ -50,6 +52,10 @@ class Result:
         return ours and peer and ours / peer
 
     @property
+    def family(self):
+        return self.name.partition(":")[0].partition(" ")[2]
+
+    @property
     def worst(self):
         return max(self.ratio("cpu") or 0, self.ratio("piped") or 0)
 
@@ -68,6 +74,7 @@ def parse_options(arguments=None):
     parser.add_argument("--small", type=int, default=100, help="elements; at least 100")
     parser.add_argument("--large", type=int, default=100_000, help="elements; at least 100")
     parser.add_argument("--ms", type=float, default=50, help="for each row on each side")
+    parser.add_argument("--chart", type=pathlib.Path, metavar="FILE", help="draws the ratios, as SVG")
     parser.add_argument("--list", action="store_true", help="only prints the names of the rows")
     options = parser.parse_args(arguments)
     options.peer = options.peer or ("kvrocks" if options.cold else "redis")
@@ -234,6 +241,17 @@ def report(results):
     yield from (f"FAILED {result.name}: {result.error}" for result in results if not result.ours)
 
 
+def chart(results: list[Result], options: argparse.Namespace) -> str:
+    ratios = collections.defaultdict(lambda: {way: [] for way in command_chart.COLOURS})
+    for result in results:
+        for way, figure in zip(command_chart.COLOURS, ("cpu", "piped")):
+            if ratio := result.ratio(figure):
+                ratios[result.family][way].append(ratio)
+    peer = options.peer.capitalize()
+    sides = f"one node beside {peer}" if options.nodes == 1 else f"three nodes beside three {peer} servers"
+    return command_chart.chart(f"CPU time of each command, {sides} (1 = equal, less is better)", ratios)
+
+
 def main():
     options, table = parse_options(), command_table()
     names = [name for *_, rows in chosen_rows(options, table) for name in rows]
@@ -246,6 +264,8 @@ def main():
         sys.exit("error: three nodes need a PEER that has WAITAOF")
     results = list(sweep(options, table))
     print(*report(results), sep="\n")
+    if options.chart:
+        options.chart.write_text(chart(results, options), encoding="utf-8")
     sys.exit(not all(result.ours for result in results))
 
 

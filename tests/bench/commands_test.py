@@ -4,6 +4,7 @@ nothing about speed."""
 import re
 import sys
 from unittest import mock
+from xml.etree import ElementTree
 
 sys.dont_write_bytecode = True
 import commands  # noqa: E402
@@ -94,6 +95,19 @@ def test_the_report_has_the_worst_row_first(_directory):
     assert "one at a time: median 2.00, and over 5 in 1 of 3 rows" in report, report
     assert "both: median 6.00, and over 5 in 2 of 3 rows" in report, report
     assert report.endswith("FAILED broken: ERR"), report
+
+
+def test_the_chart_has_a_dot_for_each_ratio(_directory):
+    peer = Figures(1e-5, 1e-6, 1e-4)
+    picture = ElementTree.fromstring(commands.chart([
+        Result("small hash: HGET", peer, peer), Result("small json: JSON.GET", peer),
+        Result("small list: LPOP", Figures(1e-4, 5e-6, 1e-4), peer),
+        Result("large list: RENAME", Figures(1, None, 1), peer)], commands.parse_options([])))
+    labels = {text.text: text.get("x") for text in picture.findall("{*}text")}
+    assert [label for label in labels if label in ("hash", "json", "list")] == ["list", "hash"]
+    dots = [re.findall(r"M(\d+)", path.get("d")) for path in picture.findall("{*}path[@stroke-linecap]")]
+    edge = str(commands.command_chart.LEFT + commands.command_chart.WIDTH)
+    assert dots == [[labels["10"], edge], [labels["5"]], [labels["1"]], [labels["1"]]], dots
 
 
 def test_option_of_the_cluster_port(_directory):
