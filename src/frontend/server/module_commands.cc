@@ -1,4 +1,4 @@
-// MODULE: two are built in, and none can be loaded.
+// MODULE: some are built in, and none can be loaded.
 #include "clients/modules.h"
 #include "clients/session_errors.h"
 #include "server/command_families.h"

@@ -71,9 +71,8 @@ constexpr CommandDifference kDifferences[] = {
      "Empty unless this node is the slot's master, or the connection has lately used that slot."},
     {"cluster|meet", "Joins this empty, single node to the other node's cluster.", true},
     {"config|set",
-     "Changes this node only, but `requirepass` and `colocate` the whole cluster. `colocate` "
-     "changes "
-     "while no key would get another slot by it."},
+     "Changes this node only, but `requirepass`, `notify-keyspace-events` and `colocate` the whole "
+     "cluster. `colocate` changes while no key would get another slot by it."},
     {"dbsize", "Adds up the counts of the primaries."},
     {"debug", "`OBJECT`, `SLEEP` and `SET-ACTIVE-EXPIRE`.", true},
     {"del", "Atomic, up to [a limit](limits.md#transactions-and-multi-key-commands)."},
@@ -92,7 +91,6 @@ constexpr CommandDifference kDifferences[] = {
      "Reads several strings. Atomic, up to [a "
      "limit](limits.md#transactions-and-multi-key-commands).",
      true},
-    {"module|list", "There are none."},
     {"monitor", kOfThisNode},
     {"mset",
      "Sets one or more keys. Atomic, up to [a "
