@@ -109,9 +109,14 @@ def check(cluster, writers):
         assert not any(client("llen", f"list:{n}") for n in range(KEYS))
         assert of_all("entries") == collections.Counter(
             (n, entry[0]) for n in range(KEYS) for entry in client("xrange", f"stream:{n}", "-", "+"))
+    print(f"    {sum(counts.values())} increments")
+    assert retried_writes(cluster) > 0
+
+
+def retried_writes(cluster):
     retried = sum(int(info(server, "kindred")["retried_writes"]) for server in cluster[:2])
-    print(f"    {sum(counts.values())} increments, {retried} writes retried")
-    assert retried > 0
+    print(f"    {retried} writes retried")
+    return retried
 
 
 def test_a_kill_a_freeze_and_a_pause_of_all(directory):
@@ -147,6 +152,9 @@ def test_full_frames_on_five_nodes_with_several_loops(directory):
         incrs = [("incr", f"{number}:{n}") for n in range(200)]
         others = [("incr", "hot"), ("set", f"large:{number}", "x" * 300_000)]
         with cluster[number % 2].client(timeout=60) as client:
+            # Only these fill frames with single writes. Strict order makes a pipeline a transaction.
+            if number < 4:
+                client("client", "pipeline-order", "slot")
             while not stops.is_set():
                 hot, large, *counts = client.pipeline(others + incrs)
                 rounds[number] += 1
@@ -172,7 +180,7 @@ def test_full_frames_on_five_nodes_with_several_loops(directory):
         thread.result()
     with cluster[2].client() as client:
         assert int(client("get", "hot")) == sum(rounds)
-    assert sum(int(info(server, "kindred")["retried_writes"]) for server in cluster[:2]) > 0
+    assert retried_writes(cluster) > 0
 
 
 def test_fifty_kills_and_freezes(directory):
