@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "base/random.h"
 #include "fmt/format.h"
@@ -189,12 +190,17 @@ absl::StatusOr<S3Response> S3Client::SendOnce(const S3Request& request) {
 
 absl::StatusOr<S3Response> S3Client::Send(const S3Request& request) {
   uint64_t backoff_ms = kFirstBackoffMs;
+  // Any of them may name the cause: a MinIO whose disk is full also says that the body was short.
+  std::vector<std::string> errors;
   for (int attempts = 1;; ++attempts) {
     auto response = SendOnce(request);
     if (response.ok()) return response;
-    const bool is_last = request.is_best_effort || attempts == settings_.attempts_max;
-    if (is_last || !absl::IsUnavailable(response.status()))
-      return WithContext(request, response.status());
+    if (!absl::IsUnavailable(response.status())) return WithContext(request, response.status());
+    const std::string error(response.status().message());
+    std::erase(errors, error);
+    errors.insert(errors.begin(), error);
+    if (request.is_best_effort || attempts == settings_.attempts_max)
+      return WithContext(request, absl::UnavailableError(absl::StrJoin(errors, "; before that: ")));
     BackOff(backoff_ms);
     backoff_ms = std::min(2 * backoff_ms, kBackoffMsMax);
   }
