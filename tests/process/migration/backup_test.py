@@ -77,6 +77,7 @@ def check_backups_under_load(directory, *backups):
         if not is_killed:
             succeeds(*command)
             continue
+        fill_strings(cluster[0], 5000)  # or the backup ends before it shows any progress
         backup = started(*command)
         cluster[2].kill()
         output = backup.communicate(timeout=120)[0]
