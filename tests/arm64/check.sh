@@ -22,13 +22,15 @@ aarch64-linux-gnu-gcc -Wall -shared -fPIC -o "$build/emulated_execl.so" tests/ar
 # A server's processor. The default one has pointer authentication, which is slow to emulate.
 export QEMU_CPU=neoverse-n1 QEMU_LD_PREFIX=$root QEMU_SET_ENV=LD_PRELOAD=$build/emulated_execl.so
 export RC_PARAMS=seed=1
-# qemu-user does not pass MADV_HUGEPAGE on to the kernel.
-left_out=HugePageArenaTest.TheSystemIsAskedForHugePages
-echo "skip unit_rocks: $left_out"
+# qemu-user does not pass MADV_HUGEPAGE on to the kernel, and has no io_setup.
+huge_pages=HugePageArenaTest.TheSystemIsAskedForHugePages
+echo "skip unit_rocks: $huge_pages"
+echo "skip unit_disk: AsyncReads.*"
+left_out="$huge_pages:AsyncReads.*"
 failed=()
 for program in "${programs[@]}"; do
   # Skips are printed as tests/skips.py reads them.
-  timeout --foreground 1800 qemu-aarch64 "$build/tests/$program" --gtest_filter=-$left_out |
+  timeout --foreground 1800 qemu-aarch64 "$build/tests/$program" --gtest_filter="-$left_out" |
     sed -uE "s/^\[  SKIPPED \] (.*) \([0-9]+ ms\)$/skip $program: \1/" || failed+=("$program")
 done
 echo "Programs that failed on arm64: ${failed[*]:-none}"

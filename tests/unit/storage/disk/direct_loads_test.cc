@@ -59,7 +59,10 @@ class DirectIo : public testing::Test {
   std::unique_ptr<AsyncLoads> loads_;
 };
 
-TEST_F(DirectIo, ALoopLoadsBodiesSmallRecordsAndMissingOnes) {
+// These need the kernel's asynchronous I/O.
+using AsyncReads = DirectIo;
+
+TEST_F(AsyncReads, ALoopLoadsBodiesSmallRecordsAndMissingOnes) {
   Open();
   Loaded wanted{{"small", {Found::kFound, "value"}}, {"missing", {Found::kMissing, ""}}};
   CommitNow(*store_, PutBatch("small", "value"));
@@ -72,7 +75,7 @@ TEST_F(DirectIo, ALoopLoadsBodiesSmallRecordsAndMissingOnes) {
   EXPECT_TRUE(Finish(wanted.size()) == wanted);
 }
 
-TEST_F(DirectIo, WorkersGetWhatIsHugeOrPatchedOrTooMuchAndAllOfALogThatFitsMemory) {
+TEST_F(AsyncReads, WorkersGetWhatIsHugeOrPatchedOrTooMuchAndAllOfALogThatFitsMemory) {
   Open();
   CommitNow(*store_, BodyBatch("huge", std::string(1u << 20, 'x')));
   CommitNow(*store_, BodyBatch("patched", NoisyBody(1)));
@@ -93,7 +96,7 @@ TEST_F(DirectIo, WorkersGetWhatIsHugeOrPatchedOrTooMuchAndAllOfALogThatFitsMemor
   loads_->Submit();  // and it ends while the device reads
 }
 
-TEST_F(DirectIo, ABodyThatIsDamagedOrCutOffIsNotHandedOut) {
+TEST_F(AsyncReads, ABodyThatIsDamagedOrCutOffIsNotHandedOut) {
   Open();
   CommitNow(*store_, BodyBatch("second", NoisyBody(2)));
   const std::string path = directory_ / "000001.vlog";
