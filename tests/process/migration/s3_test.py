@@ -232,9 +232,9 @@ def test_errors_are_clear_hold_no_secret_and_remove_no_backup(directory):
                 reply if request.key.endswith(".data") else request.serve())
             said = fails(words, *backup)
             assert "the-token" not in said and SECRET_KEY not in said
-        replies = [error(400, "IncompleteBody"), error(507, "XMinioStorageFull")]
+        replies = [error(400, "IncompleteBody"), error(500, "InternalError", "no space left")]
         s3.intercept = lambda request: replies.pop() if request.key.endswith(".data") else request.serve()
-        assert re.search("IncompleteBody.*before that.*disk is full", fails("cannot be written", *backup))
+        assert re.search("IncompleteBody.*before that.*no space left", fails("cannot be written", *backup))
         s3.intercept = lambda _: (200, "<html></html>", {})
         fails("not that of an S3 server", *backup)
         assert sorted(s3.objects) == ["b/000001.cluster", "b/000001.data", "b/000001.manifest", "b/lock"]
