@@ -76,7 +76,8 @@ elseif(KINDRED_SANITIZER)
   message(FATAL_ERROR "KINDRED_SANITIZER is address or thread, not ${KINDRED_SANITIZER}")
 endif()
 if(KINDRED_SANITIZER STREQUAL "thread" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  add_compile_options(-Wno-tsan)
+  # With it, g++ 12 also reports the unused room that an empty absl::InlinedVector copies in a move.
+  add_compile_options(-Wno-tsan -Wno-uninitialized)
 endif()
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/third_party/cmake)
