@@ -36,7 +36,9 @@ class ColumnCopy : public rocksdb::WriteBatch::Handler {
   rocksdb::Status DeleteRangeCF(uint32_t, const Slice&, const Slice&) override { return {}; }
 
   rocksdb::Status AddTables(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle) {
-    const std::unique_ptr<rocksdb::Iterator> it(db.NewIterator(rocksdb::ReadOptions(), handle));
+    rocksdb::ReadOptions options;
+    options.ignore_range_deletions = IgnoresRangeDeletions(Column::kMeta);
+    const std::unique_ptr<rocksdb::Iterator> it(db.NewIterator(options, handle));
     for (it->SeekToFirst(); it->Valid(); it->Next()) {
       entries_[it->key().ToString()] = it->value().ToString();
     }

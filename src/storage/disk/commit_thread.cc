@@ -19,6 +19,7 @@
 #include "disk/rocks_index.h"
 #include "disk/rocks_status.h"
 #include "rocks/ring_memtable.h"
+#include "rocks/rocks_options.h"
 #include "rocksdb/perf_level.h"
 #include "store/keys.h"
 #include "wal/log_format.h"
@@ -122,7 +123,10 @@ rocksdb::Status AddTo(rocksdb::WriteBatch* batch, rocksdb::ColumnFamilyHandle* c
                       const Batch::Change& change) {
   const rocksdb::Slice key = BytesSlice(change.key), value = BytesSlice(change.value);
   if (change.what == Batch::What::kDelete) return batch->Delete(column, key);
-  if (change.what == Batch::What::kDeleteRange) return batch->DeleteRange(column, key, value);
+  if (change.what == Batch::What::kDeleteRange) {
+    CHECK(!IgnoresRangeDeletions(change.column) || change.column == kLogColumn);
+    return batch->DeleteRange(column, key, value);
+  }
   return change.what == Batch::What::kPatch ? batch->Merge(column, key, value)
                                             : batch->Put(column, key, value);
 }

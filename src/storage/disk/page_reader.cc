@@ -10,6 +10,7 @@
 
 #include "base/bytes.h"
 #include "disk/rocks_status.h"
+#include "rocks/rocks_options.h"
 #include "store/header.h"
 #include "store/keys.h"
 
@@ -71,6 +72,7 @@ std::unique_ptr<rocksdb::Iterator> PageReader::NewIterator(rocksdb::ReadTier tie
   options.snapshot = snapshot_;
   options.read_tier = tier;
   options.total_order_seek = true;
+  options.ignore_range_deletions = IgnoresRangeDeletions(request_.column);
   options.fill_cache = HasFewSlots(request_);
   if (request_.column == Column::kRecords) options.max_skippable_internal_keys = skipped_max;
   if (!end_.empty()) options.iterate_upper_bound = &end_;
@@ -147,6 +149,7 @@ rocksdb::Status PageReader::AddBody(Page* page) {
     rocksdb::ReadOptions options;
     options.snapshot = snapshot_;
     options.fill_cache = false;
+    options.ignore_range_deletions = IgnoresRangeDeletions(Column::kBodies);
     old_bodies_.reset(db_.NewIterator(options, bodies_->column));
   }
   const auto is_there = [&] { return old_bodies_->Valid() && old_bodies_->key() == entry.key; };

@@ -141,6 +141,7 @@ absl::Status CheckColumnsOfStart(const Database& database, const RocksSettings& 
   rocksdb::ReadOptions options;
   options.fill_cache = false;
   for (const Column column : {Column::kMeta, Column::kHints}) {
+    options.ignore_range_deletions = IgnoresRangeDeletions(column);
     const std::unique_ptr<rocksdb::Iterator> it(
         database.db()->NewIterator(options, database.HandleOf(column)));
     rocksdb::Status status;

@@ -6,6 +6,7 @@
 #include <type_traits>
 
 #include "base/bytes.h"
+#include "rocks/rocks_options.h"
 
 namespace kindred {
 
@@ -63,6 +64,7 @@ absl::Status SummaryLog<Format>::Load(rocksdb::DB* db, rocksdb::ColumnFamilyHand
   const std::string log_end = std::string(Format::kName) + "-log0";  // '0' follows '/'
   rocksdb::Slice end(log_end);
   options.iterate_upper_bound = &end;
+  options.ignore_range_deletions = IgnoresRangeDeletions(Column::kMeta);
   std::unique_ptr<rocksdb::Iterator> it(db->NewIterator(options, meta));
   std::vector<Change> changes;
   for (it->Seek(LogKey(Format::kName, 0)); it->Valid(); it->Next()) {

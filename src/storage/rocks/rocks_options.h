@@ -70,6 +70,13 @@ inline uint64_t LeastFreeBytes(const RocksSettings& settings) {
 inline constexpr std::array<const char*, kColumns> kColumnNames = {"records", "expiry",  "hints",
                                                                    "meta",    "default", "bodies"};
 
+// For the ReadOptions of each iterator. One of RocksDB 7.8 that heeds range deletions loses the
+// error of a table's first block, and goes on without the rest of that level (facebook/rocksdb
+// #11782). The value log deletes ranges too, but checks each listing against the headers.
+constexpr bool IgnoresRangeDeletions(Column column) {
+  return column != Column::kExpiry && column != Column::kSearch;
+}
+
 rocksdb::DBOptions MakeDbOptions(const RocksSettings& settings);
 
 // And of the levels, which have to fit: as for a column without data (rocks/level_shape.h).

@@ -8,12 +8,14 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <fstream>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "store/keys.h"
+#include "vlog/place.h"
 
 namespace kindred {
 namespace {
@@ -81,6 +83,41 @@ TEST_F(PageReaderTest, ALoopGivesUpOnManyDeletedKeysOnTheDiskAndWhenItIsLate) {
   EXPECT_FALSE(is_read({}, PageReader::Time::max()));
   ASSERT_TRUE(db_->Flush({}).ok());
   EXPECT_FALSE(is_read(last, PageReader::Time::max()));
+}
+
+// Puts the keys "y" and "z" into two tables of one level, and returns the path of the second.
+std::string WriteTwoTables(rocksdb::DB& db) {
+  std::vector<std::string> written;
+  for (const char* key : {"y", "z"}) {
+    EXPECT_TRUE(db.Put({}, key, "v").ok() && db.Flush({}).ok());
+    rocksdb::ColumnFamilyMetaData column;
+    db.GetColumnFamilyMetaData(&column);
+    EXPECT_TRUE(db.CompactFiles({}, {column.levels[0].files.at(0).name}, 1, -1, &written).ok());
+  }
+  return written.at(1);
+}
+
+TEST_F(PageReaderTest, ALoopGivesUpWhereTheNextTableIsNotCached) {
+  WriteTwoTables(*db_);
+  std::string value;
+  ASSERT_TRUE(db_->Get({}, "y", &value).ok());  // which caches its block
+  const ScanRequest request{.from = "y", .until = {}};
+  Page page;
+  PageReader reader(*db_, db_->DefaultColumnFamily(), request);
+  EXPECT_TRUE(
+      reader.TryRead(&page, rocksdb::kBlockCacheTier, PageReader::Time::max()).IsIncomplete());
+  EXPECT_EQ(page.size(), 1u);
+}
+
+TEST_F(PageReaderTest, DamageAtTheStartOfTheNextTableIsAnErrorAndNotTheEnd) {
+  std::fstream(WriteTwoTables(*db_)) << "damage";
+  for (const Column column : {Column::kRecords, Column::kHints, Column::kMeta, kLogColumn}) {
+    const ScanRequest request{.column = column, .from = "y", .until = {}};
+    Page page;
+    EXPECT_TRUE(PageReader(*db_, db_->DefaultColumnFamily(), request).Read(&page).IsCorruption())
+        << static_cast<int>(column);
+    EXPECT_EQ(page.size(), 1u);
+  }
 }
 
 TEST_F(PageReaderTest, FindsAllThatLivesAmongWhatIsDeleted) {
