@@ -14,6 +14,8 @@ from skips import is_skipped, read_tests, skips_of  # noqa: E402  (the path has 
 SLOWEST = 20
 # Of a case that kindred.py reports as failed: its name, its traceback and the start of its error.
 FAILED_CASE = r"^FAIL .*\nTraceback .*\n(?:  .*\n)*.*"
+# Of GoogleTest: the first expectation that has failed, up to the next line in brackets.
+FAILED_EXPECTATION = r"^.*: Failure(?:\n(?!\[ ).*){0,12}"
 CAUSE_LINES = 16
 
 
@@ -33,7 +35,8 @@ class Summary:
             self.passed += 1
         elif not is_skipped(test):
             self.failures.append(name)
-            cause = "\n".join(re.findall(FAILED_CASE, output, re.M)[:1]) or output
+            found = re.search(f"{FAILED_CASE}|{FAILED_EXPECTATION}", output, re.M)
+            cause = found[0] if found else output
             self.causes += [name, *(f"  {line:.200}" for line in cause.splitlines()[-CAUSE_LINES:])]
 
     def add_phase(self, code, seconds, name):

@@ -58,13 +58,13 @@ run(globals())
 """
 
 
-def summary(arguments, phases="", program=sys.executable):
+def summary(arguments, phases="", program=sys.executable, script="cases.py"):
     """The exit code and the lines of the summary, for one test that runs CASES."""
     with tempfile.TemporaryDirectory() as name:
         folder = pathlib.Path(name)
         (folder / "cases.py").write_text(CASES)
         (folder / "CTestTestfile.cmake").write_text(
-            f'add_test(one "{program}" cases.py {arguments})\n'
+            f'add_test(one "{program}" {script} {arguments})\n'
             "set_tests_properties(one PROPERTIES SKIP_RETURN_CODE 77)\n")
         tests = subprocess.run(["ctest", "--output-junit", "tests.xml"], cwd=folder, check=False,
                                env={**os.environ, "PYTHONPATH": str(TESTS / "process/lib")},
@@ -103,6 +103,11 @@ class Summary(unittest.TestCase):
 
     def test_the_assertion_that_failed_is_repeated(self):
         self.assertIn("assert next(results)", self.expect(summary("test_wrong"), 0, 1, 0))
+
+    def test_so_is_an_expectation_of_googletest_that_much_output_follows(self):
+        script = "echo a.cc:1: Failure; echo Actual: false; echo '[  FAILED  ]'; seq 100; false"
+        outcome = summary(f"[=[{script}]=]", program="sh", script="-c")
+        self.assertIn("Actual: false", self.expect(outcome, 0, 1, 0))
 
     def test_a_missing_case_or_program_is_a_failure(self):
         self.expect(summary("test_good test_missing"), 0, 1, 0)
