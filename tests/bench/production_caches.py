@@ -168,8 +168,9 @@ def main() -> None:
             group = servers.kindred_three(folder, 0, "--sync-interval-ms", options.sync_interval_ms)
             ours = measure(group, SHAPES[cluster], options)
         with kindred.temporary_directory() as folder:
-            peer = measure(servers.redis_replicated(folder, 0), SHAPES[cluster], options,
-                           "--wait", wait)
+            # The peer at its best: it never rewrites its log, which then grows without bound.
+            group = servers.redis_replicated(folder, 0, "--auto-aof-rewrite-percentage", "0")
+            peer = measure(group, SHAPES[cluster], options, "--wait", wait)
         results[cluster] = ours, peer
         print(" | ".join(row(cluster, ours, peer)), file=sys.stderr)
     publish(results, options, wait)

@@ -138,12 +138,12 @@ def redis_cluster(folder, _keys, *arguments):
     return _replicated_group(servers, endpoints)
 
 
-def redis_replicated(folder, _keys):
+def redis_replicated(folder, _keys, *arguments):
     """One master and its replicas."""
     first = kindred.free_port(1 + REPLICAS)
     servers = [Peer(
         os.path.join(folder, f"redis-{port}"), port, "--appendonly", "yes", "--appendfsync",
-        "always", "--repl-diskless-sync-delay", "0",
+        "always", "--repl-diskless-sync-delay", "0", *arguments,
         *(("--replicaof", "127.0.0.1", first) if port != first else ())
     ).start().wait_ready(START_SECONDS) for port in range(first, first + 1 + REPLICAS)]
     kindred.wait_until(lambda: all(map(_replicates, servers)), START_SECONDS, "replicas are online")
