@@ -192,6 +192,27 @@ TEST_F(SearchStory, AFailoverAndAReturnCauseNoError) {
   for (int i = 0; i < 50; ++i) EXPECT_EQ(Count(2), "*1\r\n:80\r\n");
 }
 
+TEST_F(SearchStory, ASlowSearchOutlastsAFailover) {
+  op_.world().node(1).tasks_every_ms = 60'000;
+  std::string reply;
+  SubmitSearch(op_.world(), 0, {"ft.search", "i", "@n:[1 1]", "limit", "0", "0"},
+               [&reply](const std::string& its) { reply = its; });
+  op_.Wait(20);
+  EXPECT_EQ(reply, "");
+  op_.world().CrashNode(1);
+  op_.Wait(3);
+  EXPECT_EQ(reply, "*1\r\n:40\r\n");
+}
+
+TEST_F(SearchStory, ASearchThatIsNeverAnsweredEndsAtTheCeiling) {
+  op_.world().node(1).tasks_every_ms = 600'000;
+  std::string reply;
+  SubmitSearch(op_.world(), 0, {"ft.search", "i", "@n:[1 1]", "limit", "0", "0"},
+               [&reply](const std::string& its) { reply = its; });
+  op_.Wait(45);  // its TIMEOUT of 10 s comes on top
+  EXPECT_TRUE(reply.starts_with("-NOQUORUM")) << reply;
+}
+
 TEST_F(SearchStory, APausedNodeIsPassedOver) {
   op_.world().PauseNode(1, 10 * Operator::kSecondUs);
   EXPECT_EQ(Count(0), "*1\r\n:40\r\n");

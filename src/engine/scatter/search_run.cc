@@ -16,8 +16,8 @@ namespace {
 constexpr size_t kBytesOnLoopMax = size_t{32} << 10;  // more is parsed or merged on a worker
 constexpr size_t kShortBytesMax = size_t{1} << 20;
 constexpr size_t kAnswersBytesMax = size_t{512} << 20;
-// So many request timeouts a search waits for a failover, or for its index to be built.
-constexpr uint64_t kSearchTimeoutsMax = 10;
+// So many request timeouts a search waits for its index to be built.
+constexpr uint64_t kBuildTimeoutsMax = 10;
 constexpr uint64_t kAskPrimaryAgainMsMax = 100;
 
 JobResult RejectedFor(const absl::Status& status) {
@@ -182,7 +182,8 @@ void SearchRun::AskAgain(const Turn& turn) {
   Ask(primaries, turn);
 }
 
-// Without a majority it waits for one timeout only.
+// Without a majority it waits for one timeout only. With one it has the ceiling of every request:
+// under overload, the primaries' comparisons alone can take many timeouts.
 std::optional<JobResult> SearchRun::ReasonToGiveUp(const Turn& turn) const {
   const ClusterView& view = *turn.view;
   const uint64_t timeout_ms = turn.timeout_ms + view.extra_timeout_ms();
@@ -196,7 +197,9 @@ std::optional<JobResult> SearchRun::ReasonToGiveUp(const Turn& turn) const {
     return JobResult::Failed(
         Failure::ReadTimeout(std::min(static_cast<int>(alive.size()), need - 1), need));
   }
-  if (turn.now_ms < since_ms + kSearchTimeoutsMax * timeout_ms) return {};
+  const uint64_t timeouts =
+      is_building_ ? kBuildTimeoutsMax : deps_.node.settings.request_timeouts_max;
+  if (turn.now_ms < since_ms + timeouts * timeout_ms) return {};
   if (is_building_)
     return JobResult::Rejected(
         "TRYAGAIN the index is still being built; FT.INFO shows the progress");
