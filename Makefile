@@ -35,8 +35,8 @@ peers = $(redis_8) $(valkey_9) $(kvrocks)
 
 .DEFAULT_GOAL := help
 .PHONY: run build test check soak lint install uninstall installable package bench format asan tsan sim \
-  build-tests test-full parts test-long test-models test-package test-debian13 upgrade-test clean help deps \
-  image manifest test-image test-chart test-arm64 test-endurance last-release version
+  build-tests build-process-tests test-full parts test-long test-models test-package test-debian13 upgrade-test \
+  clean help deps image manifest test-image test-chart test-arm64 test-endurance last-release version
 
 help:  ## Show this list
 	@grep -E '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
@@ -59,7 +59,13 @@ build-tests: deps-build-package-test
 	$(configure_tests)
 	$(build)
 
-test: build-tests  ## Build everything and run the tests, except the long ones
+build-process-tests: deps-build-package-test
+	$(configure_tests)
+	$(build) --target process_test_programs
+
+# The test `build` compiles the other programs while the process tests wait for their servers.
+test: export CMAKE_BUILD_PARALLEL_LEVEL = $(JOBS)
+test: build-process-tests  ## Build everything and run the tests, except the long ones
 	$(call ctest,$(more_jobs),--preset release)
 
 $(peers): folder = $(word 2,$(subst /, ,$@))

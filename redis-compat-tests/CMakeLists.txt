@@ -6,6 +6,7 @@ foreach(program blocking async)
   add_executable(compat_hiredis_${program} hiredis/${program}.cc hiredis/compat.cc)
   set_target_properties(compat_hiredis_${program} PROPERTIES OUTPUT_NAME ${program})
   target_link_libraries(compat_hiredis_${program} PRIVATE PkgConfig::hiredis)
+  add_dependencies(process_test_programs compat_hiredis_${program})
 endforeach()
 target_link_libraries(compat_hiredis_async PRIVATE PkgConfig::libuv)
 

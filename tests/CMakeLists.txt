@@ -6,6 +6,13 @@
 add_custom_target(checked)
 include(kindred_test.cmake)
 
+# `make test` builds only these before it starts ctest. The tests that need other programs wait for
+# the test `build`, if that is among the chosen ones.
+add_custom_target(process_test_programs)
+add_dependencies(process_test_programs installable)
+add_test(NAME build COMMAND chrt --idle 0 ${CMAKE_COMMAND} --build ${CMAKE_BINARY_DIR})
+set_tests_properties(build PROPERTIES LABELS build TIMEOUT 7200 COST 40000)
+
 # Property tests draw the same cases each time; run by hand, others.
 set(KINDRED_TEST_ENVIRONMENT "KINDRED_BINARY=${CMAKE_BINARY_DIR}/kindred" "RC_PARAMS=seed=1")
 if(KINDRED_SANITIZER STREQUAL "thread")

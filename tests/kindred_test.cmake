@@ -44,7 +44,7 @@ endfunction()
 # `position` is the test's in KINDRED_SIDE_BY_SIDE, or -1. Tests with a higher COST start first.
 function(kindred_schedule name labels timeout_s position)
   if(labels MATCHES "unit|golden")
-    set(properties RESOURCE_GROUPS cores:1,servers:1 COST 30000)
+    set(properties RESOURCE_GROUPS servers:1 COST 30000)
   elseif(labels MATCHES "soak|models")
     # No servers run beside them, so they may take all cores.
     set(properties PROCESSORS 1)
@@ -57,6 +57,9 @@ function(kindred_schedule name labels timeout_s position)
   else()
     math(EXPR cost "20000 - ${position}")
     set(properties RESOURCE_GROUPS servers:1 COST ${cost})
+  endif()
+  if(NOT labels MATCHES "process|compat")
+    list(APPEND properties DEPENDS build)
   endif()
   if("compat" IN_LIST labels)
     # Starting their clients' interpreters takes a core.

@@ -5,6 +5,7 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_executable(kindred_load load_main.cc load_generator.cc load_connection.cc)
 target_include_directories(kindred_load PRIVATE ${CMAKE_SOURCE_DIR})
 target_link_libraries(kindred_load PRIVATE kindred_base PkgConfig::hiredis CLI11::CLI11)
+add_dependencies(process_test_programs kindred_load)  # for an example in the manual
 
 # Kindred's peer where there is more data than memory.
 add_executable(plain_store plain_store.cc)
