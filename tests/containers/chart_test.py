@@ -151,7 +151,7 @@ def test_all_pods_are_seeds_and_growth_restarts_none(_):
 
 
 def test_the_nodes_learn_of_enabled_backups_without_a_restart(_):
-    values = {"backup": {"enabled": True, "destination": "s3://bucket/kindred"}}
+    values = {"backup": {"enabled": True, "destination": "s3://bucket/kindred", "existingSecret": "s3"}}
     assert "backup-schedule" in render(values)["ConfigMap", "kindred-scripts"]["data"]
     assert "backup-schedule" not in render({})["ConfigMap", "kindred-scripts"]["data"]
     assert pod_of(values) == pod_of({})
