@@ -13,6 +13,8 @@ IMAGE ?= kindred:$(shell packaging/version.sh)
 ENGINE ?= $(shell command -v docker > /dev/null && echo docker || echo podman)
 # The last release, with which this one has to link.
 RELEASE ?= eda40d59
+# A commit on which `make lint` has passed with an empty cache.
+LINTED ?= ffffc4d1
 
 # A new build folder knows nothing of the tests until somebody wants them; then they are added to
 # what is built already. One that plain `cmake -B build` has made keeps its generator.
@@ -36,7 +38,7 @@ peers = $(redis_8) $(valkey_9) $(kvrocks)
 .DEFAULT_GOAL := help
 .PHONY: run build test check soak lint install uninstall installable package bench format asan tsan sim \
   build-tests build-process-tests test-full parts test-long test-models test-package test-debian13 upgrade-test \
-  clean help deps image manifest test-image test-chart test-arm64 test-endurance last-release version
+  clean help deps image manifest test-image test-chart test-arm64 test-endurance linted-commit version
 
 help:  ## Show this list
 	@grep -E '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
@@ -87,8 +89,8 @@ parts:
 	@echo $(PARTS)
 
 # For CI, which runs clang-tidy on what has changed since.
-last-release:
-	@echo $(RELEASE)
+linted-commit:
+	@echo $(LINTED)
 
 test-long: build-tests  ## Run the long tests with real processes
 	$(call ctest,$(more_jobs),--preset all -L long)
