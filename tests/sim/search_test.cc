@@ -53,6 +53,12 @@ TEST(Search, FindsEveryAcknowledgedWriteAndNoneThatIsLost) {
   EXPECT_GT(answered, 15 * seeds);
 }
 
+// In these seeds a vnode changes its primary twice while a write waits for a replica's sync.
+TEST(Search, FindsAWriteThatCommitsAfterItsVnodeWasCompared) {
+  size_t answered = 0;
+  for (const uint64_t seed : {876u, 1100u}) EXPECT_EQ(RunSearches(seed, {}, &answered), "") << seed;
+}
+
 // A mark that stays would only show that the rule is missing, and not what it is for.
 testing::AssertionResult SearchesFailWithout(Rule Rules::*rule) {
   return IsCaughtWithin(2000, rule, [rule](uint64_t seed, const Rules& rules) {

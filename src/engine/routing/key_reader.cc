@@ -121,6 +121,7 @@ struct KeyReader::Reading {
   uint8_t page_runs = 0;       // that have missed pages
   bool stays_on_loop = false;  // however long it takes
   bool may_ask_primary = true;
+  Peer required = kSelf;  // see QuorumRead::set_required
   std::optional<QuorumRead> read;
   uint64_t hedge_at_ms = 0;
   std::unique_ptr<HintedRead> hinted;
@@ -139,6 +140,12 @@ void KeyReader::Read(Job&& job, const Turn& turn, bool may_ask_primary) {
   CHECK(job.commands->keys.size() == 1);
   Reading& reading = readings_.Add(std::move(job), For::kJob);
   reading.may_ask_primary = may_ask_primary;
+  Begin(reading, turn);
+}
+
+void KeyReader::ReadWith(Peer replica, Job&& job, const Turn& turn) {
+  Reading& reading = readings_.Add(std::move(job), For::kJob);
+  reading.required = replica;
   Begin(reading, turn);
 }
 
@@ -200,6 +207,7 @@ void KeyReader::Begin(Reading& reading, const Turn& turn) {
       mends ? ReplicasToMend(*turn.view, commands.vnode, replicas) : level.Of(replicas.n());
   if (site != nullptr && Sabotaged(deps_.settings.rules.local_reads)) need = 1;
   const bool leased =
+      reading.required == kSelf &&
       deps_.own_copy.MayBeLeased(*commands.list.front().row, reading.job.consistency, turn);
   reading.awaits = Awaits::kDisk;
   reading.read.reset();
@@ -227,6 +235,7 @@ void KeyReader::Begin(Reading& reading, const Turn& turn) {
     if (site != nullptr) reading.read->set_local();
     if (leased) reading.read->set_takes_leased();
   }
+  reading.read->set_required(reading.required);
   if (SparesLongStrings(reading.job, *turn.view)) reading.read->set_spares_long_strings();
   const bool can_suffice = replicas.Suffice(turn.view->ReachableOf(replicas), need);
   if (can_suffice && reading.read->takes_leased() && AsksOne(turn)) {

@@ -33,6 +33,8 @@ class KeyReader {
   // Without `may_ask_primary`, a read that would have to queue at the primary is refused.
   // REQUIRES: it is one command that reads one key.
   void Read(Job&& job, const Turn& turn, bool may_ask_primary = true);
+  // The same by a quorum that includes this replica, and not under a lease.
+  void ReadWith(Peer replica, Job&& job, const Turn& turn);
   // Has the primary commit the key's newest version, asynchronously.
   void Confirm(const std::string& record_key, const Turn& turn);
   // Reads a key at all replicas that can be reached, so that they are equal afterwards.

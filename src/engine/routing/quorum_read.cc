@@ -61,6 +61,7 @@ void QuorumRead::AskMore(uint32_t count, uint64_t question, uint32_t lane, const
     NoteAsked(peer, turn.now_ms);
     turn.out->sends.push_back({peer, lane, ask});
   };
+  if (required_ != kSelf) send(required_);
   if (ask.step) std::ranges::for_each(turn.view->VouchersOf(vnode_), send);
   for (const bool suspects : {false, true}) {
     for (Peer peer : turn.view->AskedFor(vnode_)) {

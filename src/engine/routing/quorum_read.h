@@ -29,8 +29,8 @@ class QuorumRead {
 
   // Counts this node's record. REQUIRES: nobody has been asked; the stripe's lock.
   void AddOwn(const Stripe& stripe, const CachedRecord& entry, const Turn& turn);
-  // Asks up to `count` more replicas: first those needed for validation, then live ones, then
-  // suspected ones.
+  // Asks up to `count` more replicas: first the required one and those needed for validation, then
+  // live ones, then suspected ones.
   void AskMore(uint32_t count, uint64_t question, uint32_t lane, const Turn& turn);
   void NoteAsked(Peer peer, uint64_t now_ms) {
     asked_.push_back(peer);
@@ -38,7 +38,7 @@ class QuorumRead {
   }
   void OnTell(Peer from, Tell&& tell);
 
-  bool Enough() const { return tally_.Enough(); }
+  bool Enough() const { return tally_.Enough() && (required_ == kSelf || tally_.Has(required_)); }
   // Whether the replicas asked so far can form the quorum.
   bool MayBeEnough() const;
   uint64_t epoch() const { return replicas_.epoch(); }
@@ -64,6 +64,8 @@ class QuorumRead {
   // A replica whose lease covers the key may answer for a majority (Tell::is_leased).
   void set_takes_leased() { takes_leased_ = true; }
   bool takes_leased() const { return takes_leased_; }
+  // The quorum has to include this other replica. kSelf: any will do.
+  void set_required(Peer replica) { required_ = replica; }
   // Replicas withhold a record with a long string (Tell::withheld).
   void set_spares_long_strings() { spares_long_strings_ = true; }
   bool is_local() const { return is_local_; }
@@ -93,6 +95,7 @@ class QuorumRead {
   bool is_local_ = false;
   bool takes_leased_ = false;
   bool spares_long_strings_ = false;
+  Peer required_ = kSelf;
   ReadTally tally_;
   PeerList asked_;
   uint64_t asked_ms_ = 0;

@@ -100,6 +100,8 @@ void SlotComparison::OnTell(const RangeTell& tell, const Turn& turn) {
   GoOn(turn);
 }
 
+// The peer may have a write of an earlier primary, which commits when the peer's ack arrives there.
+// A quorum without the peer would not see it, and the peer's stamp would not change for it.
 void SlotComparison::Read(const std::string& key, const Turn& turn) {
   Job job{CommandOnRecord(turn.topology(), RecordRow(), key), {}, turn.DeadlineMs(turn.timeout_ms)};
   job.consistency.strict = true;
@@ -110,7 +112,7 @@ void SlotComparison::Read(const std::string& key, const Turn& turn) {
     const bool is_read = result.outcome == Outcome::kDone && RecordOfReply(result.reply, &read);
     is_read ? self->Verify(key, read, then) : self->ReadLater(key);
   };
-  deps_.reader.Read(std::move(job), turn);
+  deps_.reader.ReadWith(peer_, std::move(job), turn);
 }
 
 void SlotComparison::Verify(const std::string& key, const Record& read, const Turn& turn) {

@@ -1,7 +1,8 @@
 // Compares some slots with one peer, by the key ranges of anti-entropy (repair/key_ranges.h). Each
-// indexed key that differs is read at a quorum, which repairs it or has it confirmed, until this
-// node shows what was read. Unlike anti-entropy it therefore ends with a guarantee: this node has
-// every committed write that the peer had, and shows none that may still be lost.
+// indexed key that differs is read at a quorum with that peer, which repairs it or has it
+// confirmed, until this node shows what was read. Unlike anti-entropy it therefore ends with a
+// guarantee: this node has every committed write that the peer had, and shows none that may still
+// be lost.
 //
 // It never fails. Its owner drops it if it makes no progress. Of one loop.
 #ifndef KINDRED_SCATTER_SLOT_COMPARISON_H_
