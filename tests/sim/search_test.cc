@@ -53,12 +53,6 @@ TEST(Search, FindsEveryAcknowledgedWriteAndNoneThatIsLost) {
   EXPECT_GT(answered, 15 * seeds);
 }
 
-// In these seeds a vnode changes its primary twice while a write waits for a replica's sync.
-TEST(Search, FindsAWriteThatCommitsAfterItsVnodeWasCompared) {
-  size_t answered = 0;
-  for (const uint64_t seed : {876u, 1100u}) EXPECT_EQ(RunSearches(seed, {}, &answered), "") << seed;
-}
-
 // A mark that stays would only show that the rule is missing, and not what it is for.
 testing::AssertionResult SearchesFailWithout(Rule Rules::*rule) {
   return IsCaughtWithin(2000, rule, [rule](uint64_t seed, const Rules& rules) {
@@ -152,6 +146,47 @@ TEST(SearchSabotage, FillPages) {
   EXPECT_TRUE(IsCaughtWithin(20, &Rules::fill_pages, SearchAQueue));
 }
 
+// Node 2 takes its vnodes back from node 1, whose last writes have only reached node 0. It compares
+// the vnodes while the acks of these writes are still on their way.
+std::string SearchAfterALateAck(uint64_t seed, const Rules& rules) {
+  Operator op(seed, Operator::Servers(3, rules));
+  World& world = op.world();
+  const auto ignore = [](const std::string&) {};
+  const std::vector<std::string> count = {"ft.search", "i", "@n:[1 1]", "limit", "0", "0"};
+  op.Wait(1);
+  SubmitSearch(world, 0, {"ft.create", "i", "schema", "n", "numeric"}, ignore);
+  world.node(2).shared().cluster().SetStandsDown(true);
+  op.Wait(1);
+  for (int key = 0; key < 60; ++key) op.Ask(0, {"hset", std::to_string(key), "n", "0"});
+
+  world.SetLinkFault(1, 2, {.drops_requests = true});
+  world.SetLinkFault(0, 1, {.delay_us = 50'000 + world.random().Below(800'000)});
+  int64_t acknowledged = 0;
+  for (int key = 0; key < 60; ++key) {
+    world.Command(1, {"hset", std::to_string(key), "n", "1"}, {}, 5000,
+                  [&acknowledged](const std::string& reply) { acknowledged += reply == ":0\r\n"; });
+  }
+  world.node(2).shared().cluster().SetStandsDown(false);
+  std::string wrong;
+  for (int step = 0; step < 150; ++step) {
+    SubmitSearch(world, 2, count, [&wrong, before = acknowledged](const std::string& bytes) {
+      ReplyNode reply;
+      if (ParseReply(bytes, &reply).ok() && !reply.items.empty() && reply.items[0].integer < before)
+        wrong = std::to_string(reply.items[0].integer) + " found of " + std::to_string(before);
+    });
+    op.Wait(0.02);
+  }
+  return wrong;
+}
+
+TEST(Search, FindsAWriteThatCommitsAfterItsVnodeWasCompared) {
+  for (uint64_t seed = 1; seed <= 10; ++seed) EXPECT_EQ(SearchAfterALateAck(seed, {}), "") << seed;
+}
+
+TEST(SearchSabotage, ReadCompared) {
+  EXPECT_TRUE(IsCaughtWithin(40, &Rules::read_compared, SearchAfterALateAck));
+}
+
 // Servers with an index of 40 documents.
 class SearchStory : public testing::Test {
  protected:
@@ -215,7 +250,9 @@ TEST_F(SearchStory, ASearchThatIsNeverAnsweredEndsAtTheCeiling) {
   std::string reply;
   SubmitSearch(op_.world(), 0, {"ft.search", "i", "@n:[1 1]", "limit", "0", "0"},
                [&reply](const std::string& its) { reply = its; });
-  op_.Wait(45);  // its TIMEOUT of 10 s comes on top
+  op_.Wait(29);
+  EXPECT_EQ(reply, "");
+  op_.Wait(16);  // its TIMEOUT of 10 s comes on top
   EXPECT_TRUE(reply.starts_with("-NOQUORUM")) << reply;
 }
 

@@ -191,7 +191,8 @@ struct Rules {
   Rule keep_marks = true;      // of a key that has such a copy,
   Rule await_pages = true;     // or whose pages are not all here
   Rule compare_vnodes = true;  // with a majority, before their primary answers
-  Rule confirm_stamps = true;  // for each query
+  Rule read_compared = true;   // a key that differs is read with the replica that was compared
+  Rule confirm_stamps = true;  // the majority is asked for each query
   Rule read_marked = true;     // marked keys are tested directly,
   Rule read_undecided = true;  // and so are those of undecided groups
   Rule search_expiry = true;   // it is applied at query time,

@@ -103,6 +103,8 @@ struct KeyReader::Reading {
   const std::string& key() const { return job.commands->keys.front(); }
   uint32_t vnode() const { return job.commands->vnode; }
   uint8_t db() const { return DbOf(key()); }
+  // Another node's quorum may lack the required replica.
+  bool MayBeDelegated() const { return what_for == For::kJob && required == kSelf; }
 
   // A string that is being edited differs whenever it is read, and a copy of it comes too late. The
   // primary compares the replicas between two writes.
@@ -145,7 +147,7 @@ void KeyReader::Read(Job&& job, const Turn& turn, bool may_ask_primary) {
 
 void KeyReader::ReadWith(Peer replica, Job&& job, const Turn& turn) {
   Reading& reading = readings_.Add(std::move(job), For::kJob);
-  reading.required = replica;
+  if (!Sabotaged(deps_.settings.rules.read_compared)) reading.required = replica;
   Begin(reading, turn);
 }
 
@@ -197,8 +199,7 @@ void KeyReader::Begin(Reading& reading, const Turn& turn) {
                                      : reading.job.SiteToRead(*turn.view);
   if (site != nullptr) {
     replicas = *site;
-  } else if (reading.what_for == For::kJob &&
-             IsCutOffFromMajority(*turn.view, commands.vnode, level)) {
+  } else if (reading.MayBeDelegated() && IsCutOffFromMajority(*turn.view, commands.vnode, level)) {
     return AskPrimary(reading, turn, /*delegates=*/true);
   }
   // Whatever this node has of it, even if it is no replica.
@@ -483,7 +484,7 @@ void KeyReader::Tick(Reading& reading, const Turn& turn) {
   const QuorumRead& read = *reading.read;
   const bool has_left = reading.what_for == For::kJob && deps_.cluster.has_left();
   const bool is_cut_off =
-      reading.what_for == For::kJob && !read.is_local() &&
+      reading.MayBeDelegated() && !read.is_local() &&
       IsCutOffFromMajority(*turn.view, reading.vnode(), reading.job.consistency.read);
   if (read.epoch() != turn.view->dealt_epoch() || has_left || is_cut_off || is_late)
     return Begin(reading, turn);
