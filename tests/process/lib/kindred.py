@@ -364,6 +364,8 @@ def _stop_all():
 
 
 atexit.register(_stop_all)
+# Python's default would end at once, and leave the servers and their folders behind.
+signal.signal(signal.SIGTERM, signal.default_int_handler)
 
 
 @contextlib.contextmanager
