@@ -113,7 +113,7 @@ endif()
 kindred_test(sim_hundred "sim;check" 600 kindred_sim --seeds 100)
 # All kinds of faults and work, as each seed draws them. In seed 18919 a lock expires early unless
 # nodes that start wait for each other's clocks.
-kindred_test(sim_swarm sim 1200 kindred_sim --swarm --seeds ${KINDRED_SIM_SEEDS} --also 18919)
+kindred_test(sim_swarm sim 1200 kindred_sim --swarm --seeds ${KINDRED_SIM_SEEDS} --also 8556 18919)
 # As with single copies, where no completions are recorded.
 kindred_test(sim_without_retries sim 600 kindred_sim --leave-out RetryWrites --pipelines --seeds 50)
 kindred_test(sim_single_copies sim 600 kindred_sim --replicas 1 --groups --slots --readers --loops --seeds 20)

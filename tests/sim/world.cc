@@ -371,7 +371,12 @@ void World::SendOn(size_t opener, size_t other, bool answer, uint64_t number, ui
   if (splits && !entries.empty()) return;
   if (on_message && entries.empty()) on_message(message);
   const size_t from = answer ? other : opener, to = answer ? opener : other;
-  if (!link.up || link.number != number || Lost(from, to)) return;
+  if (!link.up || link.number != number) return;
+  if (Lost(from, to)) {
+    // Nobody acknowledges a Settle. Its loss is known only because TCP loses it with the link.
+    if (known_misses() && message.Is<Settle>()) BreakLink(from, to, kNoticedWithinUs);
+    return;
+  }
   if (answer ? link.fault.drops_answers : link.fault.drops_requests) return;
   uint64_t& last = (answer ? link.last_answer_us : link.last_request_us)[lane];
   uint64_t at = now_us_ + 1 + random_.Below(delay_max_us_) + LinkOf(from, to).fault.delay_us;
