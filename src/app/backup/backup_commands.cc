@@ -133,9 +133,11 @@ class BackupCommand {
     if (absl::Status status = written.ok() ? (*file)->Commit() : written.status(); !status.ok())
       return WithHint(status);
     for (const std::string& gap : written->Gaps()) reporter_.Warn(gap);
-    reporter_.Say(fmt::format("exported {} {} to {}: {} bytes, for Redis {} and later",
-                              written->keys, written->keys == 1 ? "key" : "keys", options_.path,
-                              written->bytes, OldestRedisFor(written->version)));
+    reporter_.Say(
+        fmt::format("exported {} {} to {}: {} bytes, for Redis {} and later{}", written->keys,
+                    written->keys == 1 ? "key" : "keys", options_.path, written->bytes,
+                    OldestRedisFor(written->version),
+                    written->needs_modules ? " with modules for JSON and Bloom filters" : ""));
     if (const std::string omitted = written->Omitted(); !omitted.empty())
       reporter_.Warn("the file does not hold " + omitted);
     return absl::OkStatus();

@@ -76,6 +76,13 @@ absl::Status VersionTooOld(std::string_view key, RdbVersion needed) {
       OldestRedisFor(needed)));
 }
 
+absl::Status NeedsModule(std::string_view key, Kind kind) {
+  return absl::FailedPreconditionError(fmt::format(
+      "the key {} is {}, which Redis 7 loads only with a module; leave out --redis if it has that, "
+      "or accept the loss with --skip-unknown",
+      Quoted(key), kind == Kind::kJson ? "a JSON document" : "a Bloom filter"));
+}
+
 // The version comes first in a file, which may be a stream.
 absl::StatusOr<RdbVersion> ChooseVersion(RecordFiles& files, const SnapshotSummary& snapshot,
                                          RdbFormat format, const JobControl& control) {
@@ -100,9 +107,14 @@ absl::StatusOr<RdbVersion> ChooseVersion(RecordFiles& files, const SnapshotSumma
 
 class RdbExport {
  public:
-  RdbExport(RecordFiles& files, const SnapshotSummary& snapshot, RdbVersion version,
-            const ByteSink& sink, const JobControl& control)
-      : files_(files), snapshot_(snapshot), version_(version), sink_(sink), control_(control) {}
+  RdbExport(RecordFiles& files, const SnapshotSummary& snapshot, RdbFormat format,
+            RdbVersion version, const ByteSink& sink, const JobControl& control)
+      : files_(files),
+        snapshot_(snapshot),
+        format_(format),
+        version_(version),
+        sink_(sink),
+        control_(control) {}
 
   // Damaged keys are then left out, and do not end it.
   void Tolerate(const std::string& lack) { summary_.lack = lack; }
@@ -179,7 +191,7 @@ class RdbExport {
   bool IsWhole(const RecordKeyFields& key, const Record& record) {
     if (std::ranges::none_of(record.versions, IsCollection, &Version::kind)) return true;
     const ByteSink discard = [](std::string_view) { return absl::OkStatus(); };
-    return RdbExport(files_, snapshot_, version_, discard, {}).TryToWrite(key, record);
+    return RdbExport(files_, snapshot_, format_, version_, discard, {}).TryToWrite(key, record);
   }
 
   bool TryToWrite(const RecordKeyFields& key, const Record& record) {
@@ -200,6 +212,13 @@ class RdbExport {
     MergeSiblings({key.key, key.db, &draft}, {.now_ms = snapshot_.time_ms, .pages = &pages});
     const ValueView* value = draft.value();
     if (value == nullptr) return;
+    const bool is_of_module = value->kind == Kind::kJson || value->kind == Kind::kBloom;
+    if (is_of_module && !format_.has_modules()) {
+      ++summary_.omitted_module_keys;
+      if (!format_.may_omit) status_.Update(NeedsModule(key.key, value->kind));
+      return;
+    }
+    summary_.needs_modules = summary_.needs_modules || is_of_module;
     if (IsCollection(value->kind)) return WriteCollection(key, *value, pages, draft.pages());
     BeginKey(key.key, PlainRdbType(value->kind), value->expires_ms);
     WritePlainObject(*value, out_);
@@ -237,6 +256,7 @@ class RdbExport {
 
   RecordFiles& files_;
   const SnapshotSummary& snapshot_;
+  const RdbFormat format_;
   const RdbVersion version_;
   const ByteSink& sink_;
   const JobControl& control_;
@@ -269,6 +289,10 @@ std::string ExportSummary::Omitted() const {
   const auto add = [&](std::string_view what, uint64_t count, const char* one, const char* many) {
     if (count > 0) phrases.push_back(fmt::format("the {} of {}", what, Counted(count, one, many)));
   };
+  if (omitted_module_keys > 0) {
+    phrases.push_back(Counted(omitted_module_keys, "JSON document or Bloom filter",
+                              "JSON documents or Bloom filters"));
+  }
   add("field expiry", with_field_expiry, "hash", "hashes");
   add("consumers' active times", with_active_times, "stream", "streams");
   add("producers and XNACK marks", with_stream_state, "stream", "streams");
@@ -285,7 +309,7 @@ absl::StatusOr<ExportSummary> WriteRdb(RecordFiles& files, RdbFormat format, con
   if (!lack.ok()) return lack.status();
   const auto version = ChooseVersion(files, *snapshot, format, control);
   if (!version.ok()) return version.status();
-  RdbExport rdb(files, *snapshot, *version, sink, control);
+  RdbExport rdb(files, *snapshot, format, *version, sink, control);
   rdb.Tolerate(*lack);
   return rdb.Run(selection);
 }

@@ -24,16 +24,21 @@ std::string_view OldestRedisFor(RdbVersion version);  // such as "7.4"
 
 // By default, a file has the oldest version that holds the expiry of its hash fields, and the
 // producers and XNACK marks of its streams. Finding that takes one more pass over the snapshot.
+// JSON documents and Bloom filters fit any version, but only Redis 8 comes with their modules.
 struct RdbFormat {
   std::optional<RdbVersion> version = {};
   bool may_omit = false;  // what `version` cannot hold; otherwise that is an error
+
+  bool has_modules() const { return !version.has_value() || *version >= RdbVersion::kRedis88; }
 };
 
 struct ExportSummary {
   RdbVersion version = RdbVersion::kRedis70;
   uint64_t keys = 0;
   uint64_t bytes = 0;
-  // Keys of which the file lacks something.
+  bool needs_modules = false;
+  // Keys of which the file lacks something, or all.
+  uint64_t omitted_module_keys = 0;
   uint64_t with_field_expiry = 0;
   uint64_t with_stream_state = 0;
   uint64_t with_active_times = 0;

@@ -59,6 +59,28 @@ def test_what_redis_cannot_hold_is_named(directory):
     assert isinstance(client.pipeline(replica)[2], ReplyError)
 
 
+def test_a_file_for_redis_7_has_no_key_that_needs_a_module(directory):
+    client = (node := Cluster(directory, 1).start()[0]).client()
+    client("set", "key", "value")
+    os.mkdir(f"{directory}/redis")
+    export = ("export", address(node), f"{directory}/redis/dump.rdb")
+    assert "modules" not in succeeds(*export)
+    for command, kind in ((("json.set", "other", "$", "{}"), "a JSON document"),
+                          (("bf.add", "other", "item"), "a Bloom filter")):
+        client("del", "other")
+        client(*command)
+        for version in ((), ("--redis", "8.8", "--skip-unknown")):
+            said = succeeds(*export, *version)
+            assert "exported 2 keys" in said and "with modules" in said, said
+        for version in ("7.0", "7.4"):
+            fails(f'"other" is {kind}', *export, "--redis", version)
+    client("json.set", "document", "$", "{}")
+    said = succeeds(*export, "--redis", "7.0", "--skip-unknown")
+    assert "does not hold 2 JSON documents or Bloom filters" in said and "modules" not in said, said
+    with redis_in(directory, "redis").client() as redis:
+        assert redis("keys", "*") == [b"key"]
+
+
 def files_of_each_kind(directory, node):
     files = [pathlib.Path(directory, name, "dump.rdb") for name in ("export", "sync", "save")]
     for file in files:
