@@ -64,7 +64,8 @@ std::string LackOf(const redisReply& numbers) {
         below_majority, all));
   }
   // Then collections that lack pages are left out all the same.
-  if (phrases.empty()) return "it was read with all majorities";
+  if (phrases.empty())
+    return "no vnode lacked a majority, but damaged or unfinished data was not refused";
   return absl::StrJoin(phrases, "; ");
 }
 

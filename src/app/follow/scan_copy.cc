@@ -11,6 +11,7 @@
 #include "import/key_scan.h"
 #include "import/libraries.h"
 #include "system/wall_clock.h"
+#include "tools/progress.h"
 #include "tools/rate_limiter.h"
 
 namespace kindred {
@@ -179,7 +180,7 @@ absl::Status CopyByScan(Shard& shard, RetryingClient& target) {
   shard.Update([began_ms](ShardStatus& status) {
     status.scan_ms = SteadyTimeMs() - began_ms;
     if (status.last_whole_scan == 0)
-      status.notes.push_back(fmt::format("copied {} keys", status.keys));
+      status.notes.push_back("copied " + Counted(status.keys, "key", "keys"));
     status.phase = ShardStatus::Phase::kScanning;
     status.last_whole_scan = status.scans_begun;
   });

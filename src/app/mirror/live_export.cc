@@ -16,6 +16,7 @@
 #include "mirror/verify_export.h"
 #include "system/wall_clock.h"
 #include "tools/interrupt.h"
+#include "tools/progress.h"
 
 namespace kindred {
 namespace {
@@ -101,7 +102,8 @@ class LiveExport {
 
   absl::Status CopyAll(Mirror& mirror) {
     const auto keys = mirror.CopyAll();
-    if (keys.ok() && !mirror.has_seen_write()) display_.Say(fmt::format("copied {} keys", *keys));
+    if (keys.ok() && !mirror.has_seen_write())
+      display_.Say("copied " + Counted(*keys, "key", "keys"));
     return keys.status();
   }
 

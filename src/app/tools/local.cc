@@ -327,12 +327,11 @@ std::string LocalCluster::Watch() {
     for (Node& node : nodes_) {
       if (node.reported || node.server->Running()) continue;
       node.reported = true;
-      Complain(fmt::format("{} (port {}) has ended with {}, see {}; the others keep running",
-                           node.server->name(), node.port, node.server->Ending(),
-                           node.server->log()));
-    }
-    if (std::all_of(nodes_.begin(), nodes_.end(), [](const Node& n) { return n.reported; })) {
-      return "all nodes have ended";
+      const bool is_last = std::ranges::all_of(nodes_, &Node::reported);
+      Complain(fmt::format("{} (port {}) has ended with {}, see {}{}", node.server->name(),
+                           node.port, node.server->Ending(), node.server->log(),
+                           is_last ? "" : "; the others keep running"));
+      if (is_last) return "all nodes have ended";
     }
   }
   Say("Stopping.");
