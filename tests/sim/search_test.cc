@@ -187,6 +187,50 @@ TEST(SearchSabotage, ReadCompared) {
   EXPECT_TRUE(IsCaughtWithin(40, &Rules::read_compared, SearchAfterALateAck));
 }
 
+// Node 2 takes its vnodes back without their last writes, and overwrites those. Its writes reach
+// node 1, but stay open while they are on their way to node 0, which has a read lease.
+std::string SearchAtAnOutdatedPrimary(uint64_t seed, Rules rules) {
+  rules.mend_differences = false;  // repair has not come to these keys yet
+  Operator op(seed, Operator::Servers(3, rules));
+  World& world = op.world();
+  const auto ignore = [](const std::string&) {};
+  op.Wait(1);
+  SubmitSearch(world, 0, {"ft.create", "i", "schema", "n", "numeric"}, ignore);
+  world.node(2).shared().cluster().SetStandsDown(true);
+  op.Wait(1);
+  for (int key = 0; key < 20; ++key) op.Ask(0, {"hset", std::to_string(key), "n", "0"});
+  for (const size_t node : {0, 1}) world.SetLinkFault(node, 2, {.drops_requests = true});
+  for (int key = 0; key < 20; ++key)
+    EXPECT_EQ(op.Ask(0, {"hset", std::to_string(key), "n", "1"}), ":0\r\n");
+
+  for (const size_t node : {0, 1}) world.SetLinkFault(node, 2, {});
+  world.node(2).shared().cluster().SetStandsDown(false);
+  for (int step = 0; step < 100; ++step) {
+    world.Command(0, {"get", "other" + std::to_string(step % 10)}, {}, 5000, ignore);
+    op.Wait(0.02);
+  }
+  world.SetLinkFault(2, 0, {.delay_us = 100'000});
+  for (int key = 0; key < 20; ++key)
+    world.Command(2, {"hset", std::to_string(key), "n", "2"}, {}, 5000, ignore);
+  op.Wait(0.002 + 0.02 * world.random().UniformDouble());
+  std::string wrong;
+  SubmitSearch(world, 2, {"ft.search", "i", "@n:[0 0]", "limit", "0", "0"},
+               [&wrong](const std::string& reply) {
+                 if (reply.starts_with('*') && reply != "*1\r\n:0\r\n") wrong = "found " + reply;
+               });
+  op.Wait(2);
+  return wrong;
+}
+
+TEST(Search, FindsNoReplacedWriteAtAnOutdatedPrimary) {
+  for (uint64_t seed = 1; seed <= 20; ++seed)
+    EXPECT_EQ(SearchAtAnOutdatedPrimary(seed, {}), "") << seed;
+}
+
+TEST(SearchSabotage, LogIfCurrent) {
+  EXPECT_TRUE(IsCaughtWithin(100, &Rules::log_if_current, SearchAtAnOutdatedPrimary));
+}
+
 // Servers with an index of 40 documents.
 class SearchStory : public testing::Test {
  protected:

@@ -79,6 +79,14 @@ bool GuardedWrite::MayBeCopied() const {
   return deps_.node.clock.IsDecided(keys_.front().dot, deps_.stripe.store().durable());
 }
 
+// Digests are those of the log. With a copy there, an outdated record would pass for that of the
+// other replicas while it is still the visible one.
+bool GuardedWrite::HasToLogLate(const CachedRecord& entry, const Context& base) const {
+  const Rules& rules = deps_.node.settings.rules;
+  return (entry.is_outline && !Sabotaged(rules.log_when_decided)) ||
+         (!entry.record.context.CoversAll(base) && !Sabotaged(rules.log_if_current));
+}
+
 void GuardedWrite::LogOwn(Guarded& message, std::span<const Change> patches) {
   const bool last = !Sabotaged(deps_.node.settings.rules.own_copy_last);
   if (!is_kept_aside_) {
@@ -86,7 +94,7 @@ void GuardedWrite::LogOwn(Guarded& message, std::span<const Change> patches) {
       message_ = std::make_shared<const Guarded>(message);
     CachedRecord& entry = *entries_.front();
     next_ = TakeApplied(entry.record, message.items.front());
-    logs_late_ = last && entry.is_outline && !Sabotaged(deps_.node.settings.rules.log_when_decided);
+    logs_late_ = last && HasToLogLate(entry, keys_.front().base);
     if (logs_late_) return;
     return last ? deps_.stripe.Log(entry, &next_) : deps_.stripe.Write(entry, next_);
   }

@@ -1,7 +1,7 @@
 // Phase 2 of a guarded write, of one key or of a group. This node sends it to the other replicas
 // and logs it in parallel. Its own copy is visible, and counts, only when it completes a majority
 // (invariant 4). A write that replaces an outline could not be taken back, as the value before it
-// is not loaded. So that is logged only when it is decided.
+// is not loaded. So that is logged only when it is decided, as is one over an outdated record.
 //
 // A group (Guarded::IsKeptAside) is invisible at every replica until the primary announces its
 // commit. The primary's copy counts for it only when that is synced. Otherwise a later write of
@@ -103,6 +103,7 @@ class GuardedWrite {
     Context base;
   };
 
+  bool HasToLogLate(const CachedRecord& entry, const Context& base) const;
   void LogOwn(Guarded& message, std::span<const Change> patches);
   bool IsShown() const;
   bool MayBeCopied() const;

@@ -192,6 +192,7 @@ struct Rules {
   Rule await_pages = true;     // or whose pages are not all here
   Rule compare_vnodes = true;  // with a majority, before their primary answers
   Rule read_compared = true;   // a key that differs is read with the replica that was compared
+  Rule log_if_current = true;  // a write in flight hides no outdated record from the comparison
   Rule confirm_stamps = true;  // the majority is asked for each query
   Rule read_marked = true;     // marked keys are tested directly,
   Rule read_undecided = true;  // and so are those of undecided groups
