@@ -24,8 +24,8 @@ NodeInfo MemberAt(size_t index) {
 }
 
 // A cluster as its first node sees it.
-struct Members {
-  explicit Members(size_t nodes)
+struct SomeMembers {
+  explicit SomeMembers(size_t nodes)
       : topology(PlanFirst(MemberAt(0), 3, 60)), states(nodes, {true, true}) {
     for (size_t i = 1; i < nodes; ++i) topology = *PlanJoin(topology, MemberAt(i));
   }
@@ -40,12 +40,12 @@ struct Members {
 };
 
 TEST(Health, AWholeClusterAndALoneNodeAreReady) {
-  EXPECT_EQ(WhyNotReady(Members(1).Facts()), Reasons{});
-  EXPECT_EQ(WhyNotReady(Members(5).Facts()), Reasons{});
+  EXPECT_EQ(WhyNotReady(SomeMembers(1).Facts()), Reasons{});
+  EXPECT_EQ(WhyNotReady(SomeMembers(5).Facts()), Reasons{});
 }
 
 TEST(Health, WithAMemberDownTheOthersServeButAreNotReady) {
-  Members members(5);
+  SomeMembers members(5);
   members.states[3] = {};
   EXPECT_EQ(WhyNotServing(members.Facts()), Reasons{});
   EXPECT_EQ(WhyNotReady(members.Facts()), Reasons{"1 of 5 nodes down, or with a wrong clock"});
@@ -55,7 +55,7 @@ TEST(Health, WithAMemberDownTheOthersServeButAreNotReady) {
 }
 
 TEST(Health, ANodeServesAsLongAsSomeVnodeHasAMajority) {
-  Members members(5);
+  SomeMembers members(5);
   members.states[3] = members.states[4] = {};
   EXPECT_GT(RedundancyOf(*members.Facts().view).without_majority, 0u);
   EXPECT_EQ(WhyNotServing(members.Facts()), Reasons{});
@@ -64,14 +64,14 @@ TEST(Health, ANodeServesAsLongAsSomeVnodeHasAMajority) {
 }
 
 TEST(Health, AMemberThatTakesNoWritesHoldsUpTheNextRestart) {
-  Members members(3);
+  SomeMembers members(3);
   members.states[1].refuses_writes = true;
   EXPECT_EQ(WhyNotReady(members.Facts()),
             Reasons{"1 of 3 nodes starting, stopping, or with a disk that refuses writes"});
 }
 
 TEST(Health, ANodeIsNotReadyBeforeItHasCaughtUp) {
-  HealthFacts facts = Members(3).Facts();
+  HealthFacts facts = SomeMembers(3).Facts();
   facts.returned_peers = 1;
   EXPECT_EQ(WhyNotServing(facts), Reasons{});
   EXPECT_EQ(WhyNotReady(facts).size(), 1u);
