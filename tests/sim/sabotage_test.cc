@@ -17,6 +17,7 @@ struct Variant {
   std::string rule;
   bool duels;
   uint64_t seeds_max;
+  uint32_t replicas = 3;  // fewer, where the other replicas would nearly always hide the loss
 };
 
 class Sabotage : public testing::TestWithParam<Variant> {};
@@ -24,6 +25,7 @@ class Sabotage : public testing::TestWithParam<Variant> {};
 TEST_P(Sabotage, IsCaught) {
   WorldOptions options;
   options.duels = GetParam().duels;
+  options.replicas = GetParam().replicas;
   ASSERT_TRUE(LeaveOut(GetParam().rule, &options));
   const WorldOptions control = PutBack(GetParam().rule, options);
   EXPECT_TRUE(IsCaughtWithin(GetParam().seeds_max, [&](uint64_t seed, bool has_rule) {
@@ -83,7 +85,7 @@ INSTANTIATE_TEST_SUITE_P(
         Variant{"LeasesHoldGrants", true, 8000}, Variant{"LeasesHoldStarts", false, 8000},
         Variant{"MendDifferences", false, 100}, Variant{"SettleWithAll", false, 500},
         Variant{"FillFirst", false, 2000}, Variant{"WidenScripts", false, 100},
-        Variant{"HintsHoldFloors", false, 500}, Variant{"FillMoved", false, 1000},
+        Variant{"HintsHoldFloors", false, 500}, Variant{"FillMoved", false, 100, 1},
         Variant{"HoldDisplaced", false, 1000}, Variant{"StreamsInOrder", false, 100},
         Variant{"EqualRoots", true, 2000}, Variant{"TellLeased", false, 2000},
         Variant{"CoverEachKey", false, 500}, Variant{"RosterByMajority", false, 100},
