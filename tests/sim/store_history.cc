@@ -69,6 +69,12 @@ bool FitsModel(const StoreCall& call, ModelStore& store) {
   return call.reply.empty() || call.reply == reply;
 }
 
+bool OnlyReads(const StoreCall& call) {
+  return std::ranges::all_of(call.commands, [](const StoreCommand& each) {
+    return each.words.front() == "get" || each.words.front() == "mget";
+  });
+}
+
 std::string DescribeCallsAt(uint64_t time, const std::vector<StoreCall>& calls) {
   constexpr uint64_t kShownUs = 30'000;
   std::string text = fmt::format("no order explains the reply at {}:", time);
@@ -90,7 +96,7 @@ std::string CheckStoreHistory(const std::vector<StoreCall>& calls) {
   absl::flat_hash_set<Prefix> seen;
   uint64_t reached = 0;
   while (!open.empty()) {
-    const Prefix prefix = std::move(open.back());
+    Prefix prefix = std::move(open.back());
     open.pop_back();
     uint64_t first_end = UINT64_MAX;
     std::vector<size_t> candidates;
@@ -101,6 +107,11 @@ std::string CheckStoreHistory(const std::vector<StoreCall>& calls) {
     }
     if (first_end == UINT64_MAX) return {};
     reached = std::max(reached, first_end);
+    // A read that fits now loses nothing by going first. Otherwise each subset of them is tried.
+    const auto read = std::ranges::find_if(candidates, [&](size_t i) {
+      return OnlyReads(calls[i]) && FitsModel(calls[i], prefix.second);
+    });
+    if (read != candidates.end()) candidates = {*read};
     std::ranges::sort(candidates, std::greater(), [&](size_t i) { return calls[i].end; });
     for (const size_t i : candidates) {
       Prefix next = prefix;
