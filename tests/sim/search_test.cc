@@ -168,15 +168,18 @@ std::string SearchAfterALateAck(uint64_t seed, const Rules& rules) {
   }
   world.node(2).shared().cluster().SetStandsDown(false);
   std::string wrong;
+  bool has_found_some = false;
   for (int step = 0; step < 150; ++step) {
-    SubmitSearch(world, 2, count, [&wrong, before = acknowledged](const std::string& bytes) {
+    SubmitSearch(world, 2, count, [&, before = acknowledged](const std::string& bytes) {
       ReplyNode reply;
-      if (ParseReply(bytes, &reply).ok() && !reply.items.empty() && reply.items[0].integer < before)
+      if (!ParseReply(bytes, &reply).ok() || reply.items.empty()) return;
+      has_found_some = has_found_some || before > 0;
+      if (reply.items[0].integer < before)
         wrong = std::to_string(reply.items[0].integer) + " found of " + std::to_string(before);
     });
     op.Wait(0.02);
   }
-  return wrong;
+  return has_found_some ? wrong : "no search was answered after a write";
 }
 
 TEST(Search, FindsAWriteThatCommitsAfterItsVnodeWasCompared) {
@@ -213,13 +216,11 @@ std::string SearchAtAnOutdatedPrimary(uint64_t seed, Rules rules) {
   for (int key = 0; key < 20; ++key)
     world.Command(2, {"hset", std::to_string(key), "n", "2"}, {}, 5000, ignore);
   op.Wait(0.002 + 0.02 * world.random().UniformDouble());
-  std::string wrong;
+  std::string reply;
   SubmitSearch(world, 2, {"ft.search", "i", "@n:[0 0]", "limit", "0", "0"},
-               [&wrong](const std::string& reply) {
-                 if (reply.starts_with('*') && reply != "*1\r\n:0\r\n") wrong = "found " + reply;
-               });
+               [&reply](const std::string& its) { reply = its; });
   op.Wait(2);
-  return wrong;
+  return reply == "*1\r\n:0\r\n" ? "" : "the reply is '" + reply + "'";
 }
 
 TEST(Search, FindsNoReplacedWriteAtAnOutdatedPrimary) {
