@@ -253,6 +253,23 @@ std::string FlushOvertakesAMove(uint64_t seed, const Rules& rules) {
   return story.RunFor(0);
 }
 
+// The primary learns of one watermark from a replica's refusal, and of the other only later.
+std::string FlushAllOvertakesAMove(uint64_t seed, const Rules& rules) {
+  MomentStory story(seed, Operator::Servers(3, rules));
+  const std::string key = story.KeyWithPrimary(2);
+  story.world.SetLinkFault(0, 2, {.delay_us = 20'000});
+  story.world.SetLinkFault(2, 1, {.delay_us = 5000});
+  for (int round = 0; round < 10; ++round) {
+    story.Send(2, {{0, {"set", key, std::to_string(round)}}});
+    story.op.Wait(0.1);
+    story.Send(0, {{0, {"flushall"}}});
+    story.world.RunUntil(story.world.now_us() + 30'000 + story.Below(15'000));
+    story.Send(2, {{0, {"move", key, "1"}}});
+    story.op.Wait(0.2);
+  }
+  return story.RunFor(0);
+}
+
 // The holds of two nodes lapse before the watermark reaches them, and have no commit record.
 std::string FlushAfterALapse(uint64_t seed, const Rules& rules) {
   MomentStory story(seed, Operator::Servers(3, rules));
@@ -371,6 +388,7 @@ TEST(OneMoment, AFlushOfOneOfTwoDatabases) { ExpectOneMoment(FlushBetweenShares<
 TEST(OneMoment, AFlushBehindANewTree) { ExpectOneMoment(FlushBehindANewTree); }
 TEST(OneMoment, AMovedKeyOutlivesAFlushOfItsSource) { ExpectOneMoment(FlushOfTheSourceOfAMove); }
 TEST(OneMoment, AFlushWaitsForAMoveInFlight) { ExpectOneMoment(FlushOvertakesAMove); }
+TEST(OneMoment, SoDoesAFlushOfBothItsDatabases) { ExpectOneMoment(FlushAllOvertakesAMove); }
 TEST(OneMoment, Swaps) { ExpectOneMoment(SwapsAndFlushes); }
 TEST(OneMoment, FlushesAndSwapsInScripts) { ExpectOneMoment(ScriptsFlushAndSwap); }
 TEST(OneMoment, ScriptsFlushWhileANodeIsDown) { ExpectOneMoment(ScriptsFlushWhileOneIsDown); }
@@ -429,6 +447,7 @@ TEST(OneMomentSabotage, OfFlushes) {
   EXPECT_TRUE(IsCaughtWithin(20, &Rules::date_new_trees, FlushBehindANewTree));
   EXPECT_TRUE(IsCaughtWithin(20, &Rules::outlive_flush, FlushOfTheSourceOfAMove));
   EXPECT_TRUE(IsCaughtWithin(20, &Rules::drain_groups, FlushOvertakesAMove));
+  EXPECT_TRUE(IsCaughtWithin(20, &Rules::drain_groups, FlushAllOvertakesAMove));
 }
 
 TEST(OneMomentSabotage, OfCommandsOnSeveralKeys) {

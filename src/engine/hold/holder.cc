@@ -149,6 +149,7 @@ HoldTell Holder::TellOf(const Holds::Hold& hold, const Turn& turn) const {
 
 // A write that the watermark overtakes is dead, and runs again, so it need not end. But a group
 // that also writes another database, such as that of MOVE, would be left with an unknown outcome.
+// That holds if both are flushed, too: its primary may learn of one watermark before the other.
 bool Holder::IsFlushDrained(const Holds::Hold& hold, const Turn& turn) const {
   std::vector<Peer> absent;
   for (const Peer peer : OtherMembers(*turn.view)) {

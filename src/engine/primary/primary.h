@@ -149,8 +149,8 @@ class Primary final : private HeldGrants::Owner {
   bool idle() const { return !has_queues() && writes_.empty(); }
   // Nothing is being written.
   bool IsAtRest();
-  // Whether an undecided group in flight has keys both inside and outside this bit set of
-  // databases. Shares do not count.
+  // Whether an undecided group in flight has keys in several databases, of which one is in this bit
+  // set. Shares do not count.
   bool HasGroupAcross(uint16_t dbs);
   // The record keys that are locked.
   std::vector<std::string> KeysInFlight();

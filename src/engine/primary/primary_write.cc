@@ -254,8 +254,11 @@ bool Primary::HasGroupAcross(uint16_t dbs) {
   writes_.ForEach([&](const PendingWrite& write) {
     if (!IsCurrent(write) || write.decided() || !write.is_kept_aside()) return;
     const Guarded& group = write.message();
+    const auto is_in_another = [&](const Guarded::Item& item) {
+      return DbOf(item.key) != DbOf(group.items.front().key);
+    };
     has_any = has_any || (group.decision.empty() && std::ranges::any_of(group.items, is_inside) &&
-                          !std::ranges::all_of(group.items, is_inside));
+                          std::ranges::any_of(group.items, is_in_another));
   });
   return has_any;
 }
