@@ -92,7 +92,7 @@ kindred_test(soak_outages soak 2400 ${CMAKE_COMMAND} -E env OUTAGE_SEEDS=1000
   $<TARGET_FILE:sim_test> --gtest_filter=OutageOperator.*)
 
 kindred_test(soak_one_moment soak 2400 ${CMAKE_COMMAND} -E env MOMENT_SEEDS=200
-  $<TARGET_FILE:sim_test> --gtest_filter=OneMoment.*:Barrier.*:ClientPause.*)
+  $<TARGET_FILE:sim_test> --gtest_filter=OneMoment.*:Barrier.*:ClientPause.*:LockOrder.*)
 
 kindred_test(soak_wide_reads soak 2400 ${CMAKE_COMMAND} -E env READ_SEEDS=1000
   $<TARGET_FILE:sim_test> --gtest_filter=WideReads.*)

@@ -33,6 +33,7 @@ class KeyLocks {
   bool Enqueue(const OperationPtr& operation);  // false: full
   void EnqueueFirst(const OperationPtr& operation);
   bool AnyWaits(CachedRecord* key, const auto& is) const { return queues_.AnyWaits(key, is); }
+  bool AnyWaits(const auto& is) const { return queues_.AnyWaits(is); }
   void ForWaiting(CachedRecord* key, const auto& visit) { queues_.ForWaiting(key, visit); }
   std::vector<OperationPtr> TakeWaiting(CachedRecord* key, const auto& leaves) {
     return queues_.TakeWaiting(key, leaves);

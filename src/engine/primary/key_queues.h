@@ -148,6 +148,11 @@ class KeyQueues {
     return found != queues_.end() &&
            std::ranges::any_of(found->second->waiting, [&](const auto& each) { return is(*each); });
   }
+  // Or for one that waits for any key.
+  template <typename Is>
+  bool AnyWaits(const Is& is) const {
+    return std::ranges::any_of(by_deadline_, [&](const auto& each) { return is(*each.second); });
+  }
 
   template <typename Visit>
   void ForWaiting(Key key, const Visit& visit) {

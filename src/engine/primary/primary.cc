@@ -346,7 +346,7 @@ void Primary::Tick(OperationBatch& batch, const Turn& turn) {
   if (!is_sent && deps_.cluster.is_replaced()) return PassOn(batch, turn);
   const Operation& first = *batch.operations.front();
   const bool holds_on = batch.state == State::kHeld && first.deadline_ms > over_ms &&
-                        turn.view->link_up(first.job.sender);
+                        turn.view->link_up(first.job.sender) && !participant_.MayDeadlock(batch);
   if (holds_on) return tracker_.ScheduleTick(batch, turn.now_ms + kHeldTickMs);
   if (batch.answered()) {
     GiveUpWrite(batch, true);

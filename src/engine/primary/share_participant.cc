@@ -80,6 +80,23 @@ bool ShareParticipant::MustAbortNoWait(const Commands& share, const CachedRecord
   return meets;
 }
 
+// An operation that has discovered a key returns to the front of its queues. If it waits there for
+// this lock, it may have overtaken the share of a transaction for which this one waits in another
+// vnode. Of two locks the younger gives way, as in wound-wait. Its keys are validated anyway.
+bool ShareParticipant::MayDeadlock(const OperationBatch& held) const {
+  const Operation& lock = *held.operations.front();
+  if (!lock.job.commands->Queues() || Sabotaged(deps_.settings.rules.yield_to_older)) return false;
+  const auto is_wanted = [this](CachedRecord* entry) {
+    return deps_.locks.AnyWaits(entry, [](const Operation& each) { return each.has_returned; });
+  };
+  const auto comes_first = [&](const Operation& other) {
+    const Commands& commands = *other.job.commands;
+    return !commands.decision.empty() && commands.vnode == held.vnode &&
+           (!commands.Queues() || other.number < lock.number);
+  };
+  return std::ranges::any_of(held.base.entries(), is_wanted) && deps_.locks.AnyWaits(comes_first);
+}
+
 // The share keeps its locks meanwhile.
 void ShareParticipant::AwaitVerdict(PendingWrite& share, const Turn& turn) {
   CHECK(share.prepared());

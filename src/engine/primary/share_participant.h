@@ -42,6 +42,8 @@ class ShareParticipant {
   explicit ShareParticipant(const Deps& deps) : deps_(deps) {}
 
   void Enqueue(const OperationPtr& share, const Turn& turn);
+  // Whether a lock that is kept for a transaction may be part of a deadlock, and has to end.
+  bool MayDeadlock(const OperationBatch& held) const;
   // Is called whenever a prepared share is evaluated.
   void AwaitVerdict(PendingWrite& share, const Turn& turn);
   // Ends shares while `keys_left`, which counts down, is above 0. False: some are left.

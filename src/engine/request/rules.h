@@ -77,7 +77,8 @@ struct Rules {
   Rule batch_watches = true;    // a watch fails if an earlier operation of the batch has written
   Rule undo_void_runs = true;   // a script that lacked something leaves nothing in the drafts
   Rule discover_fresh = true;   // a discovered record joins a batch at once only if it is fresh
-  Rule return_to_front = true;  // a batch that has missed records keeps its place
+  Rule return_to_front = true;  // a batch that has missed records keeps its place,
+  Rule yield_to_older = true;   // and a lock ends if that has put it ahead of an older one
   Rule mark_reads = true;       // keys that were only read get a dot (proposer/named_changes.h)
   Rule mark_known_only = true;  // it is no marker if it would cover a write of unknown outcome
   Rule restore_deltas = true;   // a group that was logged as its changes is whole after a start
