@@ -23,7 +23,8 @@ def test_starved_nodes_keep_their_keys(directory):
     cluster = Cluster(directory).start()
     with fifth_of_a_core(cluster):
         for kind, clients, keys in (("mset", 12, 3000), ("mset", 30, 1000), ("undeclared", 200, 100)):
-            assert not wide_load(cluster, kind, clients, keys).errors, kind
+            errors = wide_load(cluster, kind, clients, keys).errors
+            assert not errors, (kind, clients, len(errors), set(map(str, errors)))
     assert sum(int(info(server, "kindred")["retried_writes"]) for server in cluster) < 1000
 
 
