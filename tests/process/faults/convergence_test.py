@@ -211,10 +211,6 @@ def test_replicas_agree_after_a_primary_has_died(directory):
 # --- a node that was away -------------------------------------------------------------------------
 
 
-def compared_keys(server):
-    return int(info(server, "kindred")["compared_keys"])
-
-
 def test_a_killed_node_catches_up_without_reading_its_data(directory):
     cluster = Cluster(directory, 3).start()
     keys = [f"key:{number}" for number in range(100_000)]
@@ -229,8 +225,6 @@ def test_a_killed_node_catches_up_without_reading_its_data(directory):
             assert set(client.pipeline([("set", key, "new") for key in portion])) == {"OK"}
         assert client.pipeline([("del", key) for key in keys[1::500]]) == [1] * 200
     assert sum(int(info(server, "kindred")["missed_keys"]) for server in cluster[:2]) > 0
-    # Under a sanitizer the writes last so long that the other two compare with each other meanwhile.
-    earlier = {server: compared_keys(server) for server in cluster[:2] if SLOWNESS > 1}
     cluster[2].start().wait_ready()
     back = time.monotonic()
     cluster.wait_ready()
@@ -239,7 +233,7 @@ def test_a_killed_node_catches_up_without_reading_its_data(directory):
     seconds = time.monotonic() - back
     copies = own_copies([cluster[2]], {key: {cluster[2].port} for key in changed})
     assert {by_port[cluster[2].port] for by_port in copies.values()} == {b"new"}
-    read = max(compared_keys(server) - earlier.get(server, 0) for server in cluster)
+    read = max(int(info(server, "kindred")["compared_keys"]) for server in cluster)
     print(f"    {len(changed)} keys were mended in {seconds:.1f} s, and {read} were read for that")
     assert read < len(keys) / 10, read
     check_time(seconds, AGREEMENT_SECONDS, "catching up")
