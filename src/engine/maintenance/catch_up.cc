@@ -127,7 +127,9 @@ void CatchUp::StartComparisons(AntiEntropy& anti_entropy, const Turn& turn) {
   }
 }
 
-void CatchUp::OnLinkDown(Peer peer) { lost_.insert(peer); }
+void CatchUp::OnLinkDown(Peer peer) {
+  if (unlinked_.insert(peer).second) lost_.insert(peer);
+}
 
 void CatchUp::OnDifference(Peer peer, uint32_t vnode) { plans_[peer].vnodes.insert(vnode); }
 

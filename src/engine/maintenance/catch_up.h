@@ -35,6 +35,8 @@ class CatchUp {
   // All of them outlive it.
   CatchUp(const Settings& settings, const TimeoutExtension& timeout_extension, Changes& changes);
 
+  void OnLinkUp(Peer peer) { unlinked_.erase(peer); }
+  // Also for each failed attempt to dial, which is no new loss.
   void OnLinkDown(Peer peer);
   // A comparison with the peer has found a key of the vnode to differ.
   void OnDifference(Peer peer, uint32_t vnode);
@@ -71,6 +73,7 @@ class CatchUp {
   const TimeoutExtension& timeout_extension_;
   Changes& changes_;
   std::map<Peer, Plan> plans_;
+  std::set<Peer> unlinked_;
   std::set<Peer> lost_;  // since the last tick
   // As of the last view.
   uint64_t view_version_ = 0;

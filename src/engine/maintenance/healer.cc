@@ -79,6 +79,7 @@ Healer::Healer(const Deps& deps, uint32_t loop)
 
 void Healer::OnLinkUp(Peer peer) {
   if (deps_.settings.anti_entropy_ms == 0 || loop_ != 0) return;
+  catch_up_.OnLinkUp(peer);
   CompareWithReturned(peer);
 }
 

@@ -230,5 +230,31 @@ TEST_F(RequestedRepairTest, TellsOfThoseWhoCannotBeReached) {
   EXPECT_EQ(report.nodes_away, 1u);
 }
 
+using CatchUpTest = RequestedRepairTest;
+
+TEST_F(CatchUpTest, ALossStartsAComparisonButAFailedDialDoesNot) {
+  settings_.anti_entropy_ms = settings_.suspect_after_ms = 60'000;
+  Start(3);
+  const Peer lost = shared_->cluster().PeerOf(peer_ids_[0]);
+  const Peer other = shared_->cluster().PeerOf(peer_ids_[1]);
+  const auto compares_with_other = [&] {
+    asked_.clear();
+    for (int ms = 0; ms < 1000; ++ms) {
+      node_->OnTick(++now_ms_);
+      AnswerAll();
+    }
+    return asked_.contains(other);
+  };
+  compares_with_other();  // as after any start
+  for (int loss = 0; loss < 2; ++loss) {
+    node_->OnLinkDown(lost, now_ms_);
+    EXPECT_TRUE(compares_with_other());
+    node_->OnLinkDown(lost, now_ms_);
+    EXPECT_FALSE(compares_with_other());
+    node_->OnLinkUp(lost, now_ms_);
+    compares_with_other();
+  }
+}
+
 }  // namespace
 }  // namespace kindred
