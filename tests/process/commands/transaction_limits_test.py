@@ -66,7 +66,8 @@ def test_a_command_that_needs_no_value_fetches_none(directory):
                 ([("eval", "return redis.call('unlink', unpack(KEYS))", 2, a, b)], 2, 0),
                 ([("eval", "return redis.call('exists', unpack(ARGV))", 0, a, b)], 2, 0),
                 ([("eval", "return redis.call('ttl', KEYS[1]) + redis.call('get', KEYS[2])", 2, a, small)], 0, 0),
-                ([("eval", "return redis.call('del', KEYS[1]) + #redis.call('get', KEYS[2])", 2, a, b)], size + 1, 1),
+                # Copying the value into Lua may take too long for a loop. It would run and fetch again.
+                ([("eval", "return redis.call('del', KEYS[1]) + redis.call('getbit', KEYS[2], 1)", 2, a, b)], 2, 1),
                 (multi([("get", a), ("del", a, b)]), [b"x" * size, 2], 1)):
             for key, value in ((a, "x" * size), (b, "y" * size), (small, 1)):
                 client("with", "w", "all", "set", key, value)
