@@ -67,8 +67,10 @@ def test_a_value_that_is_replaced_is_told_as_overwritten(directory):
                 client.pipeline([("set", "text", 1), ("sadd", "members", 1), ("del", "k"), (maker, "k", 1)])
                 events_up_to(maker)
                 client.pipeline([command.split()])
+                # The coordinator of a transaction tells its events, and the key's primary the next ones.
+                first = [listener.read()[2].decode() for _ in events.split()]
                 client.pipeline([("del", "k"), ("rpush", "k", 1)])
-                heard = events_up_to("rpush")
+                heard = " ".join([*first, *events_up_to("rpush").split()])
                 assert heard == (events if events == "del" else f"{events} del".strip()), (command, heard)
 
 
