@@ -14,7 +14,7 @@ ENGINE ?= $(shell command -v docker > /dev/null && echo docker || echo podman)
 # The last release, with which this one has to link.
 RELEASE ?= eda40d59
 # A commit on which `make lint` has passed with an empty cache.
-LINTED ?= ffffc4d1
+LINTED ?= 3bd7afd8
 
 # A new build folder knows nothing of the tests until somebody wants them; then they are added to
 # what is built already. One that plain `cmake -B build` has made keeps its generator.
