@@ -50,6 +50,7 @@ set(KINDRED_LONG
   eviction:*replicas_agree*,*freed_room*three_nodes
   exactly_once:*fifty*,*full_frames*
   expired_events:*rolling_restart*,*a_join*,*frozen_node*,*has_missed_a_write*
+  export:*redis_8*
   flush:*one_kill*,*five_nodes*,*swap_does_nothing*
   forgetting:*stood_still*,*a_flood_of*
   founding:*every_size*,*of_seven*,*nine_pods*,*agree_on_a_founder,*the_only_seed*,*one_seed_that*,*most_seeds*
