@@ -101,7 +101,7 @@ absl::StatusOr<int> Force(RedisClient& client, const RecoveryFacts& facts,
     fmt::print("{}\nthe survivors are merging their data\n", LossText(facts));
     std::fflush(stdout);
   }
-  if (const int code = AwaitMoves(address, connection, /*may_leave=*/false); code != 0) return code;
+  if (const int code = AwaitMoves(address, connection); code != 0) return code;
   if (facts.at_risk > 0) TellDamagedKeys(address, connection);
   if (facts.survivors() < facts.replicas) {
     fmt::print("Keys have {} of {} replicas. Add empty nodes with `kindred join`.\n",

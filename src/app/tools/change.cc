@@ -149,6 +149,8 @@ int RunChange(const std::string& address, const std::vector<std::string>& words,
     return 0;
   }
   const PlanSummary plan = AskForPlan(*client, words).value_or(PlanSummary());
+  // Before the change, as a node with few keys leaves at once.
+  const std::vector<HostAndPort> others = OtherNodes(*where, connection);
   std::vector<std::string> command = {"KINDRED"};
   if (only_plans) command.emplace_back("PLAN");
   command.insert(command.end(), words.begin(), words.end());
@@ -171,8 +173,8 @@ int RunChange(const std::string& address, const std::vector<std::string>& words,
              client->name());
   TellLeftOut(plan);
   std::fflush(stdout);
-  const int code = AwaitMoves(*where, connection, /*may_leave=*/true, [&] {
-    auto again = connection.Open(*where, kChangeTimeoutMs);
+  const int code = AwaitMoves(*where, connection, others, [&](const HostAndPort& node) {
+    auto again = connection.Open(node, kChangeTimeoutMs);
     return again.ok() && IsUndone(*again, words, plan);
   });
   if (words.front() == "replicas") WarnOfQuorums(*where, connection);

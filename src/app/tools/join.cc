@@ -121,7 +121,7 @@ int RunJoin(const JoinOptions& options, const ConnectionOptions& connection) {
   }
   fmt::print("{} has joined, and is receiving its share of the data\n", name);
   std::fflush(stdout);
-  return AwaitMoves(*where, connection, /*may_leave=*/false);
+  return AwaitMoves(*where, connection);
 }
 
 }  // namespace kindred

@@ -18,14 +18,17 @@ constexpr int kMemberTimeoutMs = 1000;
 constexpr std::chrono::milliseconds kMovesAskEvery(200);
 constexpr int kAskMembersEvery = 5;  // of these
 
+std::vector<Member> LiveMembers(const HostAndPort& address, const ConnectionOptions& connection) {
+  auto face = ConnectToClusterFace(address, kMemberTimeoutMs, connection);
+  if (!face.ok()) return {};
+  auto members = AskForMembers(*face).value_or(std::vector<Member>());
+  std::erase_if(members, [](const Member& member) { return !member.alive; });
+  return members;
+}
+
 // A member that does not answer has been reported before.
 void AskMembers(const HostAndPort& address, const ConnectionOptions& connection, Moves* moves) {
-  auto face = ConnectToClusterFace(address, kMemberTimeoutMs, connection);
-  if (!face.ok()) return;
-  const auto members = AskForMembers(*face);
-  if (!members.ok()) return;
-  for (const Member& member : *members) {
-    if (!member.alive) continue;
+  for (const Member& member : LiveMembers(address, connection)) {
     auto client = connection.Open(member.cluster_face, kMemberTimeoutMs);
     if (!client.ok()) continue;
     const auto told = client->AskText({"INFO", "kindred"});
@@ -68,8 +71,19 @@ Progress Moves::Sum() const {
   return sum;
 }
 
-int AwaitMoves(const HostAndPort& address, const ConnectionOptions& connection, bool may_leave,
-               const std::function<bool()>& is_undone) {
+std::vector<HostAndPort> OtherNodes(const HostAndPort& address,
+                                    const ConnectionOptions& connection) {
+  std::vector<HostAndPort> others;
+  for (const Member& member : LiveMembers(address, connection)) {
+    if (!member.is_asked) others.push_back(member.cluster_face);
+  }
+  return others;
+}
+
+int AwaitMoves(HostAndPort address, const ConnectionOptions& connection,
+               const std::vector<HostAndPort>& others,
+               const std::function<bool(const HostAndPort&)>& is_undone) {
+  auto next = others.begin();
   auto client = connection.Open(address, kMovesTimeoutMs);
   Moves moves;
   ProgressLine line;
@@ -79,20 +93,29 @@ int AwaitMoves(const HostAndPort& address, const ConnectionOptions& connection, 
                                   : absl::StatusOr<std::string>(client.status());
     if (!info.ok()) {
       line.Clear();
-      if (absl::IsFailedPrecondition(info.status())) {  // one that has joined has other users
+      if (next != others.end()) {
+        fmt::print("{}:{} no longer answers; asking {}:{}\n", address.host, address.port,
+                   next->host, next->port);
+        std::fflush(stdout);
+        address = *next++;
+        client = connection.Open(address, kMovesTimeoutMs);
+        continue;
+      }
+      // One that has joined has other users.
+      if (others.empty() && absl::IsFailedPrecondition(info.status())) {
         fmt::print("the change continues in the background; {}\n",
                    std::string(info.status().message()));
         return 0;
       }
       fmt::print("{}:{} no longer answers; ask another node for the progress\n", address.host,
                  address.port);
-      if (!may_leave)
+      if (others.empty())
         fmt::print("it was stopped, or the change was cancelled; its log says which\n");
-      return may_leave ? 0 : 1;
+      return 1;
     }
     if (NumberOf(*info, "moving") == 0 && NumberOf(*info, "filling") == 0) {
       line.Clear();
-      if (is_undone != nullptr && is_undone()) {
+      if (is_undone != nullptr && is_undone(address)) {
         fmt::print(stderr, "kindred: the change was cancelled, or undone by a later one\n");
         return 1;
       }

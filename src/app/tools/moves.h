@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "tools/progress.h"
 #include "tools/redis_client.h"
@@ -32,11 +33,16 @@ class Moves {
   std::set<std::string> awaited_;
 };
 
+// The live members of its cluster besides the node with this client port, if it tells of them.
+std::vector<HostAndPort> OtherNodes(const HostAndPort& address,
+                                    const ConnectionOptions& connection);
+
 // Waits until nothing moves any more, and shows how far it is. `address`: any client port of a
-// node, which may end meanwhile if it `may_leave`. Returns the exit code, which is 1 if
-// the change `is_undone` by then.
-int AwaitMoves(const HostAndPort& address, const ConnectionOptions& connection, bool may_leave,
-               const std::function<bool()>& is_undone = nullptr);
+// node. If that leaves or dies, the `others` are asked in turn. Returns the exit code, which is 1
+// if none answers, or if the one that does says that the change `is_undone` by then.
+int AwaitMoves(HostAndPort address, const ConnectionOptions& connection,
+               const std::vector<HostAndPort>& others = {},
+               const std::function<bool(const HostAndPort&)>& is_undone = nullptr);
 
 }  // namespace kindred
 

@@ -1,8 +1,10 @@
 """Nodes join and leave while clients read and write: none of them is refused, and nothing is lost."""
 
+import os
+import subprocess
 import threading
 
-from kindred import Cluster, ReplyError, Server, free_port, info, run, run_binary, wait_until
+from kindred import BINARY, Cluster, ReplyError, Server, free_port, info, run, run_binary, wait_until
 
 KEYS = 20000
 
@@ -152,6 +154,44 @@ def test_to_leave_fewer_nodes_than_replicas_takes_force(directory):
     assert has_moved(cluster[0], 3)
     code, text, error = run_binary("leave", address, last, "--force", seconds=60.0)
     assert code == 0 and "done" in text and cluster[2].process.wait(timeout=20.0) == 0, (text, error)
+
+
+def test_leave_waits_at_another_node_once_its_own_has_left(directory):
+    cluster = Cluster(directory, 4, ("--vnodes", 64)).start()
+    code, text, error = run_binary("leave", f"127.0.0.1:{cluster[3].port}", node_id(cluster[3]),
+                                   seconds=60.0)
+    assert code == 0 and text.endswith("done\n"), (text, error)
+    assert cluster[3].process.wait(timeout=20.0) == 0
+
+
+def begin_slow_leave(cluster):
+    """The last node leaves, and is the one that the command asks."""
+    cluster[0].client().pipeline([("set", n, os.urandom(1000)) for n in range(2000)])
+    leave = subprocess.Popen([BINARY, "leave", f"127.0.0.1:{cluster[3].port}", node_id(cluster[3])],
+                             stdout=subprocess.PIPE, text=True)
+    assert "accepted" in leave.stdout.readline()
+    for server in cluster:
+        wait_until(lambda s=server: info(s, "kindred")["moving"] != "0")
+    return leave
+
+
+def test_leave_waits_at_another_node_once_its_own_has_died(directory):
+    cluster = Cluster(directory, 4, ("--vnodes", 64, "--move-rate-bytes", 1024)).start()
+    with begin_slow_leave(cluster) as leave:
+        cluster[3].kill()
+        assert "no longer answers; asking" in leave.stdout.readline()
+        for server in cluster.servers[:3]:
+            server.client()("config", "set", "move-rate-bytes", "50mb")
+        assert leave.communicate(timeout=60.0)[0] == "done\n" and leave.returncode == 0
+    assert any(has_moved(server, 3) for server in cluster.servers[:3])
+
+
+def test_leave_fails_if_no_node_can_tell_its_end(directory):
+    cluster = Cluster(directory, 4, ("--vnodes", 64, "--move-rate-bytes", 1024)).start()
+    with begin_slow_leave(cluster) as leave:
+        for server in cluster:
+            server.kill()
+        assert "done" not in leave.communicate(timeout=60.0)[0] and leave.returncode == 1
 
 
 def test_the_rate_of_a_move_changes_while_data_moves(directory):
