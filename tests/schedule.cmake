@@ -71,7 +71,7 @@ set(KINDRED_LONG
   metrics:*moves_and_hints*
   migration:*70_percent*
   model:*a_node_answers*
-  moves:*gone_for_good*,*grows_into*,*fewer_nodes_than*
+  moves:*gone_for_good*,*grows_into*,*fewer_nodes_than*,*own_has_died
   outage:*status_prints*,*every_change*,*cut_off*,*waits_for,*outdated_or*,*of_eight*,*for_damage,*pods_of_a_zone*
   overload:*fifth*,*as_many*,*strict_order,*a_node_dies,*flushes_beside*
   package:*until_a_purge

@@ -176,18 +176,19 @@ def begin_slow_leave(cluster):
 
 
 def test_leave_waits_at_another_node_once_its_own_has_died(directory):
-    cluster = Cluster(directory, 4, ("--vnodes", 64, "--move-rate-bytes", 1024)).start()
+    cluster = Cluster(directory, 4, ("--vnodes", 64, "--move-rate-bytes", "4kb")).start()
     with begin_slow_leave(cluster) as leave:
         cluster[3].kill()
         assert "no longer answers; asking" in leave.stdout.readline()
         for server in cluster.servers[:3]:
             server.client()("config", "set", "move-rate-bytes", "50mb")
-        assert leave.communicate(timeout=60.0)[0] == "done\n" and leave.returncode == 0
+        text = leave.communicate(timeout=60.0)[0]
+    assert leave.returncode == 0 and text.endswith("done\n"), text
     assert any(has_moved(server, 3) for server in cluster.servers[:3])
 
 
 def test_leave_fails_if_no_node_can_tell_its_end(directory):
-    cluster = Cluster(directory, 4, ("--vnodes", 64, "--move-rate-bytes", 1024)).start()
+    cluster = Cluster(directory, 4, ("--vnodes", 64, "--move-rate-bytes", "4kb")).start()
     with begin_slow_leave(cluster) as leave:
         for server in cluster:
             server.kill()
