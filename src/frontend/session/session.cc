@@ -106,8 +106,11 @@ void Session::OnBytes(std::string_view bytes, uint64_t now_ms) {
 // Moving hundreds of megabytes to a place of twice the size, as appending does, would keep the
 // other clients waiting. What a client only announces takes no more than addresses.
 void Session::MakeRoom() {
+  if (stalled_) return;  // The parser would ask for bytes that have come since it last ran.
   const size_t wanted = parser_.BytesWanted();
-  if (wanted / kArgumentParts <= input_bytes()) input_.reserve(input_.size() + wanted);
+  const size_t end = input_.size() + wanted;
+  if (end <= input_.capacity() || wanted / kArgumentParts > input_bytes()) return;
+  input_.reserve(end + end / kArgumentParts);  // The last read also brings what follows.
 }
 
 void Session::OnReply(const Outbox::Reply& reply, uint64_t now_ms) {

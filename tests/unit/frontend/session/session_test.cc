@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "fmt/format.h"
 #include "server/command_families.h"
 #include "session/transaction.h"
 #include "tests/fixtures/session_world.h"
@@ -162,6 +163,40 @@ TEST_F(SessionTest, ATurnHasABound) {
   EXPECT_EQ(Output(), "+PONG\r\n+PONG\r\n");
   EXPECT_FALSE(session_->WaitsForTurn());
   EXPECT_TRUE(session_->Done());
+}
+
+class LargeArgumentTest : public SessionTest {
+ protected:
+  static constexpr size_t kPieceBytes = 64 << 10;
+  static constexpr size_t kPieces = 16;
+
+  // Sends the first two pieces of the value of a SET with options.
+  void SetUp() override {
+    Send(fmt::format("*5\r\n$3\r\nSET\r\n$1\r\nk\r\n${}\r\n", kPieces * kPieceBytes));
+    SendPieces(1);
+    SendPieces(1);
+    ASSERT_GT(RoomBytes(), kPieces * kPieceBytes);
+  }
+
+  void SendPieces(size_t count) { Send(std::string(count * kPieceBytes, 'x')); }
+  size_t RoomBytes() { return session_->input_bytes() + session_->client().buffer_free_bytes; }
+};
+
+TEST_F(LargeArgumentTest, DoesNotMoveWhenATurnEndsWhileItArrives) {
+  const size_t room = RoomBytes();
+  session_->EndTurn();
+  for (int i = 0; i < 3; ++i) SendPieces(1);
+  session_->BeginTurn();
+  session_->OnBytes({}, kNow);
+  EXPECT_EQ(RoomBytes(), room);
+}
+
+TEST_F(LargeArgumentTest, DoesNotMoveForWhatFollowsIt) {
+  SendPieces(kPieces - 2);
+  const size_t room = RoomBytes();
+  Send("\r\n$2\r\nEX\r\n");
+  EXPECT_EQ(RoomBytes(), room);
+  EXPECT_EQ(Say("$3\r\n100\r\nSTRLEN k\r\n"), fmt::format("+OK\r\n:{}\r\n", kPieces * kPieceBytes));
 }
 
 std::string RandomCommand(Random& random) {
