@@ -1,9 +1,10 @@
 """Wide commands queue, and small ones pass them. tests/bench/wide_commands.py has the speeds."""
 
+import contextlib
 import statistics
 
 from flood import fifth_of_a_core
-from kindred import Cluster, check_time, info, run, temporary_directory
+from kindred import SLOWNESS, Cluster, check_time, info, run, temporary_directory
 from wide_load import ROUNDS, wide_load
 
 
@@ -21,7 +22,8 @@ def test_at_once_they_take_about_as_long_as_in_turn(directory):
 
 def test_starved_nodes_keep_their_keys(directory):
     cluster = Cluster(directory).start()
-    with fifth_of_a_core(cluster):
+    # A sanitizer starves them by itself: these commands take eight times the CPU time under it.
+    with fifth_of_a_core(cluster) if SLOWNESS == 1 else contextlib.nullcontext():
         for kind, clients, keys in (("mset", 12, 3000), ("mset", 30, 1000), ("undeclared", 200, 100)):
             errors = wide_load(cluster, kind, clients, keys).errors
             assert not errors, (kind, clients, len(errors), set(map(str, errors)))
