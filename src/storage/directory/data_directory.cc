@@ -20,6 +20,7 @@
 #include "store/keys.h"
 #include "system/log.h"
 #include "system/privacy.h"
+#include "wal/manifest_check.h"
 #include "wal/sync_mark.h"
 
 namespace kindred {
@@ -147,7 +148,13 @@ size_t ColumnsOfFormat(char format) {
                                      : kColumns - (format < kFormatOfHeaders ? 1 : 0);
 }
 
+absl::Status CheckManifest(const std::string& dir) {
+  if (!ManifestHasDamagedLength(dir)) return absl::OkStatus();
+  return Explain(dir, rocksdb::Status::Corruption("bad record length in the MANIFEST"));
+}
+
 absl::StatusOr<Families> PresentColumns(const std::string& dir, const RocksSettings& settings) {
+  if (absl::Status manifest = CheckManifest(dir); !manifest.ok()) return manifest;
   std::vector<std::string> names;
   rocksdb::Status status = rocksdb::DB::ListColumnFamilies(MakeDbOptions(settings), dir, &names);
   if (!status.ok()) return Explain(dir, status);
@@ -421,6 +428,7 @@ absl::StatusOr<std::vector<LogDamage>> FindDamage(const std::string& dir,
 
 absl::StatusOr<std::vector<Entry>> PeekAtMeta(const std::string& dir) {
   if (absl::Status status = CheckNotInUse(dir); !status.ok()) return status;
+  if (absl::Status status = CheckManifest(dir); !status.ok()) return status;
   std::vector<Entry> entries;
   const rocksdb::Status status = ReadWholeOfMeta(dir, &entries);
   if (!status.ok()) return Explain(dir, status);

@@ -136,24 +136,23 @@ class FragmentTypeFilter : public rocksdb::FSSequentialFileOwnerWrapper {
                 IODebugContext* debug) override {
     IOStatus status = FSSequentialFileOwnerWrapper::Read(bytes, options, result, scratch, debug);
     if (status.ok() && bytes == kLogBlockBytes && result->data() == scratch) {
-      Filter({reinterpret_cast<uint8_t*>(scratch), result->size()});
+      Filter({scratch, result->size()});
     }
     return status;
   }
 
  private:
-  void Filter(std::span<uint8_t> block) {
-    constexpr uint8_t kUnknownType = 0x7f;
+  void Filter(std::span<char> block) {
+    constexpr char kUnknownType = 0x7f;
     for (size_t at = 0; at + kFragmentHeaderBytes <= block.size();) {
-      const size_t length = block[at + 4] | block[at + 5] << 8;
-      const auto type = static_cast<FragmentType>(block[at + 6]);
-      if (type == FragmentType::kZero) return;
-      if (type > FragmentType::kLast) {
+      const auto header = FragmentHeader::Of({&block[at], kFragmentHeaderBytes});
+      if (header.type == FragmentType::kZero) return;
+      if (header.type > FragmentType::kLast) {
         if (is_plain_) block[at + 6] = kUnknownType;
         return;
       }
       is_plain_ = true;
-      at += kFragmentHeaderBytes + length;
+      at += kFragmentHeaderBytes + header.length;
     }
   }
 

@@ -35,6 +35,15 @@ inline constexpr size_t kLogEntryHeaderBytes = 12;
 
 enum class FragmentType : uint8_t { kZero = 0, kFull = 1, kFirst = 2, kMiddle = 3, kLast = 4 };
 
+struct FragmentHeader {
+  // REQUIRES: bytes.size() >= kFragmentHeaderBytes
+  static FragmentHeader Of(std::string_view bytes);
+
+  uint32_t checksum = 0;
+  size_t length = 0;
+  FragmentType type = FragmentType::kZero;
+};
+
 inline constexpr uint8_t kLogNoteTag = 3;
 // What an entry notes, for rocksdb::WriteBatch::PutLogData before all else.
 inline constexpr std::string_view kAllSyncedBefore{"\1", 1};

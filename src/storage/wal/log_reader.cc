@@ -90,9 +90,7 @@ bool LogReader::NextFragment(Fragment* fragment) {
     }
     const std::string_view rest = std::string_view(block_).substr(position_);
     const uint64_t offset = block_offset_ + position_;
-    const auto checksum = static_cast<uint32_t>(LittleEndian(rest.substr(0, 4)));
-    const size_t length = LittleEndian(rest.substr(4, 2));
-    const auto type = static_cast<FragmentType>(rest[6]);
+    const auto [checksum, length, type] = FragmentHeader::Of(rest);
     const std::string_view data = rest.substr(kFragmentHeaderBytes, length);
     if (type == FragmentType::kZero || type > FragmentType::kLast || data.size() < length) {
       NoteHole(offset);

@@ -2,6 +2,7 @@
 refuses to start, and `kindred salvage` keeps all that is whole. What a crash leaves it opens."""
 
 import os
+import pathlib
 import shutil
 
 from kindred import Server, free_port, run, run_binary, wait_until
@@ -123,15 +124,23 @@ def test_a_torn_tail_is_what_a_crash_leaves(directory):
         server.kill()
 
 
+def fragment_offsets(data):
+    """Of one block of fragments (wal/log_format.h)."""
+    offsets, end = [], 0
+    while any(data[end:end + 7]):
+        offsets.append(end)
+        end += 7 + int.from_bytes(data[end + 4:end + 6], "little")
+    assert len(offsets) > 1 and end < 32768, (offsets, end)
+    return offsets
+
+
+def manifest_of(server):
+    return max(pathlib.Path(server.directory).glob("MANIFEST-*"))
+
+
 def set_type_of_last_fragment(path, fragment_type):
-    """The file has one block of fragments (wal/log_format.h)."""
     with open(path, "r+b") as file:
-        data = file.read()
-        last = end = 0
-        while any(data[end:end + 7]):
-            last, end = end, end + 7 + int.from_bytes(data[end + 4:end + 6], "little")
-        assert 0 < last < end < 32768, (last, end)
-        file.seek(last + 6)
+        file.seek(fragment_offsets(file.read())[-1] + 6)
         file.write(bytes([fragment_type]))
 
 
@@ -149,9 +158,27 @@ def test_a_tail_that_looks_like_a_recycled_log_does_not_stop_the_start(directory
 
 def test_a_manifest_that_looks_like_a_recycled_log_is_refused(directory):
     server = written_and_killed(directory)
-    manifest = max(name for name in os.listdir(server.directory) if name.startswith("MANIFEST-"))
-    set_type_of_last_fragment(os.path.join(server.directory, manifest), RECYCLED_TYPE)
+    set_type_of_last_fragment(manifest_of(server), RECYCLED_TYPE)
     assert "checksum mismatch" in refusal(server)
+
+
+def test_a_damaged_length_in_the_manifest_is_refused_and_a_torn_end_is_not(directory):
+    server = Server(os.path.join(directory, "node"), free_port())
+    for start in range(3):  # Each makes a table of the log before.
+        with server.start().wait_ready().client() as client:
+            assert client("set", start, "value") == "OK"
+        server.kill()
+    manifest = manifest_of(server)
+    whole = manifest.read_bytes()
+    offsets = fragment_offsets(whole)
+    for offset in reversed(offsets):
+        damaged = bytearray(whole)
+        damaged[offset + 5] ^= 0x40
+        manifest.write_bytes(damaged)
+        assert "cannot be read" in refusal(server), offset
+    manifest.write_bytes(whole + whole[offsets[-1]:-1])
+    with server.start().wait_ready().client() as client:
+        assert client("mget", 0, 1, 2) == [b"value"] * 3
 
 
 def test_without_syncs_a_crash_may_leave_holes(directory):
