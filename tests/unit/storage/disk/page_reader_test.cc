@@ -29,6 +29,7 @@ class PageReaderTest : public ::testing::Test {
     std::filesystem::remove_all(path_);
     rocksdb::Options options;
     options.create_if_missing = true;
+    options.disable_auto_compactions = true;  // Tables stay in the level where a test puts them.
     rocksdb::DB* db = nullptr;
     ASSERT_TRUE(rocksdb::DB::Open(options, path_, &db).ok());
     db_.reset(db);
