@@ -4,7 +4,7 @@
 // RocksDB's MANIFEST, which lists the tables, has the fragments of a log (wal/log_format.h), and
 // their checksums do not cover their lengths. If a length in the last block reaches past the end of
 // the file, RocksDB takes that for a write that a crash has cut short. It drops the rest of the
-// file, and deletes the tables that were listed there. It reports other damaged fragments itself.
+// file, and deletes the tables that were listed there. It reports a wrong checksum itself.
 //
 // Source: RocksDB 7.8, db/log_reader.cc. Pure functions of the files. Any thread.
 
