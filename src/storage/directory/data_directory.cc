@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <optional>
 #include <string_view>
 #include <system_error>
 #include <utility>
@@ -149,8 +150,10 @@ size_t ColumnsOfFormat(char format) {
 }
 
 absl::Status CheckManifest(const std::string& dir) {
-  if (!ManifestHasDamagedLength(dir)) return absl::OkStatus();
-  return Explain(dir, rocksdb::Status::Corruption("bad record length in the MANIFEST"));
+  const std::optional<uint64_t> offset = FindManifestDamage(dir);
+  if (!offset.has_value()) return absl::OkStatus();
+  return absl::DataLossError(
+      ExplainUnreadable(dir, fmt::format("its MANIFEST is damaged at byte {}", *offset)));
 }
 
 absl::StatusOr<Families> PresentColumns(const std::string& dir, const RocksSettings& settings) {

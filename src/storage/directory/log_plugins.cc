@@ -120,16 +120,16 @@ std::unique_ptr<rocksdb::Env> WithBodiesSyncedFirst(rocksdb::Env& base, SyncBodi
 }
 
 absl::StatusOr<std::unique_ptr<rocksdb::WalFilter>> CutAtMissingBody(const std::string& dir) {
-  const SyncMark synced = ReadSyncMark(dir).value_or(SyncMark());
+  const SyncMark synced = ReadSyncMark(dir, MarkedFile::kLog).value_or(SyncMark());
   std::vector<std::string> notes;
   std::vector<LogPosition> positions;
   for (const LogFile& log : LogsIn(dir)) {
-    if (log.number < synced.log) continue;
+    if (log.number < synced.number) continue;
     LogReader reader(log.path);
     for (LogEntry entry; reader.Next(&entry);) {
       if (entry.all_synced_before) notes.clear(), positions.clear();
       const std::string_view note = NoteOfBodies(entry);
-      if (note.empty() || (log.number == synced.log && entry.offset < synced.bytes)) continue;
+      if (note.empty() || (log.number == synced.number && entry.offset < synced.bytes)) continue;
       notes.emplace_back(note);
       positions.emplace_back(log.number, entry.sequence);
     }

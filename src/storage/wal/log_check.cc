@@ -91,7 +91,7 @@ std::vector<LogFile> LogsIn(const std::string& dir) {
 
 absl::StatusOr<std::vector<LogDamage>> FindLogDamage(const std::string& dir,
                                                      uint64_t first_number) {
-  const std::optional<SyncMark> mark = ReadSyncMark(dir);
+  const std::optional<SyncMark> mark = ReadSyncMark(dir, MarkedFile::kLog);
   Walk walk;
   LogEntry entry;
   for (const LogFile& log : LogsIn(dir)) {
@@ -103,13 +103,13 @@ absl::StatusOr<std::vector<LogDamage>> FindLogDamage(const std::string& dir,
     }
     if (!reader.status().ok()) return reader.status();
     if (reader.hole().has_value()) walk.OnHole(log.path, *reader.hole());
-    if (mark.has_value() && mark->log == log.number) walk.OnSynced(log, mark->bytes);
+    if (mark.has_value() && mark->number == log.number) walk.OnSynced(log, mark->bytes);
   }
   return walk.TakeDamage();
 }
 
 bool HasDoubtfulTail(const std::string& dir) {
-  const std::optional<SyncMark> mark = ReadSyncMark(dir);
+  const std::optional<SyncMark> mark = ReadSyncMark(dir, MarkedFile::kLog);
   if (mark.has_value() && mark->is_exact) return false;
   return std::ranges::any_of(LogsIn(dir), EndsInBrokenEntry);
 }

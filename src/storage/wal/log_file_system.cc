@@ -16,6 +16,7 @@
 
 #include "wal/log_check.h"
 #include "wal/log_format.h"
+#include "wal/manifest_check.h"
 #include "wal/sync_mark.h"
 
 namespace kindred {
@@ -112,8 +113,9 @@ class LogAhead : public rocksdb::FSWritableFileOwnerWrapper {
 
 class MarkedLog : public rocksdb::FSWritableFileOwnerWrapper {
  public:
-  MarkedLog(std::unique_ptr<FSWritableFile>&& file, const std::string& dir, uint64_t number)
-      : FSWritableFileOwnerWrapper(std::move(file)), mark_(dir, number) {}
+  MarkedLog(std::unique_ptr<FSWritableFile>&& file, const std::string& dir, MarkedFile kind,
+            uint64_t number)
+      : FSWritableFileOwnerWrapper(std::move(file)), mark_(dir, kind, number) {}
 
   IOStatus Sync(const IOOptions& options, IODebugContext* debug) override {
     const uint64_t bytes = GetFileSize(options, debug);
@@ -170,10 +172,12 @@ class LogFileSystem : public rocksdb::FileSystemWrapper {
                            std::unique_ptr<FSWritableFile>* file, IODebugContext* debug) override {
     IOStatus status = FileSystemWrapper::NewWritableFile(name, options, file, debug);
     const std::filesystem::path path(name);
-    const std::optional<uint64_t> number = LogNumber(path.filename().string());
+    const std::optional<uint64_t> log = LogNumber(path.filename().string());
+    const std::optional<uint64_t> number = log ? log : ManifestNumber(path.filename().string());
     if (!status.ok() || !number.has_value()) return status;
-    *file = std::make_unique<MarkedLog>(std::move(*file), path.parent_path(), *number);
-    if (!writes_ahead_) return status;
+    const MarkedFile kind = log ? MarkedFile::kLog : MarkedFile::kManifest;
+    *file = std::make_unique<MarkedLog>(std::move(*file), path.parent_path(), kind, *number);
+    if (!writes_ahead_ || kind != MarkedFile::kLog) return status;
     const int descriptor = open(name.c_str(), O_WRONLY | O_CLOEXEC);
     *file = std::make_unique<LogAhead>(std::move(*file), descriptor);
     return status;

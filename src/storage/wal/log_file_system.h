@@ -16,7 +16,7 @@
 // again. A hypervisor with free page reporting stalls the disk while it takes back the memory of a
 // deleted log, on Firecracker for 0.1 s and more.
 //
-// After each sync of a log its length is noted beside it (wal/sync_mark.h).
+// After each sync of a log or a manifest its length is noted beside it (wal/sync_mark.h).
 //
 // When RocksDB reads a log or a manifest, a fragment whose type is damaged is made to fail its
 // checksum. RocksDB 9.10 takes some types for those of a recycled log before it looks at the

@@ -76,6 +76,14 @@ bool LogReader::Next(LogEntry* entry) {
   return false;
 }
 
+uint64_t LogReader::SkipWholeFragments() {
+  uint64_t end = 0;
+  for (Fragment fragment; NextFragment(&fragment) && !hole_.has_value();) {
+    end = fragment.offset + kFragmentHeaderBytes + fragment.data.size();
+  }
+  return end;
+}
+
 // The first one counts: it is where the damage begins.
 void LogReader::NoteHole(uint64_t offset) {
   ++holes_;

@@ -34,6 +34,10 @@ class LogReader {
   // The next whole entry; false at the end of the file, or if it cannot be read.
   bool Next(LogEntry* entry);
 
+  // Reads up to the first hole, and returns where the last fragment before it ends. For a file
+  // whose fragments hold something else than entries.
+  uint64_t SkipWholeFragments();
+
   // Where the first bytes lie, since the last whole entry, that belong to no whole one. Zeros
   // count, too: there are some behind what was written, and where a page was lost.
   std::optional<uint64_t> hole() const { return hole_; }

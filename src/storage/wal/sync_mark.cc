@@ -16,6 +16,8 @@ namespace {
 
 constexpr uint8_t kSyncMarkFormat = 1;
 
+off_t OffsetOfMark(MarkedFile file) { return file == MarkedFile::kLog ? 0 : 512; }
+
 // Empty: it is not known.
 const std::string& BootId() {
   static const std::string id = [] {
@@ -26,12 +28,12 @@ const std::string& BootId() {
   return id;
 }
 
-std::string EncodeSyncMark(uint64_t log, uint64_t log_bytes, std::string_view boot_id) {
+std::string EncodeSyncMark(uint64_t number, uint64_t synced, std::string_view boot_id) {
   std::string bytes;
   ByteWriter out(&bytes);
   out.U8(kSyncMarkFormat);
-  out.U64(log);
-  out.U64(log_bytes);
+  out.U64(number);
+  out.U64(synced);
   out.Bytes(boot_id);
   out.U32(ExtendCrc32c(0, bytes));
   return bytes;
@@ -39,22 +41,24 @@ std::string EncodeSyncMark(uint64_t log, uint64_t log_bytes, std::string_view bo
 
 }  // namespace
 
-std::optional<SyncMark> ReadSyncMark(const std::string& dir) {
-  std::ifstream file(dir + "/" + kSyncMarkName, std::ios::binary);
+std::optional<SyncMark> ReadSyncMark(const std::string& dir, MarkedFile file) {
+  std::ifstream marks(dir + "/" + kSyncMarkName, std::ios::binary);
   std::string bytes(128, '\0');
-  file.read(bytes.data(), std::ssize(bytes));
+  marks.seekg(OffsetOfMark(file)).read(bytes.data(), std::ssize(bytes));
   ByteReader in(bytes);
   in.U8();
-  const uint64_t log = in.U64(), log_bytes = in.U64();
+  const uint64_t number = in.U64(), synced = in.U64();
   const std::string_view boot_id = in.Bytes();
-  if (!in.ok() || !bytes.starts_with(EncodeSyncMark(log, log_bytes, boot_id))) return std::nullopt;
-  return SyncMark{log, log_bytes, !boot_id.empty() && boot_id == BootId()};
+  if (!in.ok() || !bytes.starts_with(EncodeSyncMark(number, synced, boot_id))) return std::nullopt;
+  return SyncMark{number, synced, !boot_id.empty() && boot_id == BootId()};
 }
 
-SyncMarkWriter::SyncMarkWriter(const std::string& dir, uint64_t log)
-    : log_(log),
-      descriptor_(open((dir + "/" + kSyncMarkName).c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644)) {
-}
+SyncMarkWriter::SyncMarkWriter(const std::string& dir, MarkedFile file, uint64_t number)
+    : file_(file),
+      number_(number),
+      descriptor_(open((dir + "/" + kSyncMarkName).c_str(),
+                       O_WRONLY | O_CREAT | O_CLOEXEC | (file == MarkedFile::kLog ? 0 : O_DSYNC),
+                       0644)) {}
 
 SyncMarkWriter::~SyncMarkWriter() {
   if (descriptor_ >= 0) close(descriptor_);
@@ -63,8 +67,9 @@ SyncMarkWriter::~SyncMarkWriter() {
 // RocksDB syncs a log once more after it has begun the next, whose mark has to stay.
 void SyncMarkWriter::OnSynced(uint64_t bytes) {
   if (descriptor_ < 0 || bytes <= bytes_) return;
-  const std::string mark = EncodeSyncMark(log_, bytes, BootId());
-  if (pwrite(descriptor_, mark.data(), mark.size(), 0) == std::ssize(mark)) bytes_ = bytes;
+  const std::string mark = EncodeSyncMark(number_, bytes, BootId());
+  const ssize_t written = pwrite(descriptor_, mark.data(), mark.size(), OffsetOfMark(file_));
+  if (written == std::ssize(mark)) bytes_ = bytes;
 }
 
 }  // namespace kindred

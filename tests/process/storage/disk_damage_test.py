@@ -159,10 +159,12 @@ def test_a_tail_that_looks_like_a_recycled_log_does_not_stop_the_start(directory
 def test_a_manifest_that_looks_like_a_recycled_log_is_refused(directory):
     server = written_and_killed(directory)
     set_type_of_last_fragment(manifest_of(server), RECYCLED_TYPE)
+    assert "MANIFEST is damaged" in refusal(server)
+    lose_sync_mark(server)
     assert "checksum mismatch" in refusal(server)
 
 
-def test_a_damaged_length_in_the_manifest_is_refused_and_a_torn_end_is_not(directory):
+def test_a_manifest_that_has_lost_synced_records_is_refused_and_a_torn_one_is_not(directory):
     server = Server(os.path.join(directory, "node"), free_port())
     for start in range(3):  # Each makes a table of the log before.
         with server.start().wait_ready().client() as client:
@@ -172,10 +174,11 @@ def test_a_damaged_length_in_the_manifest_is_refused_and_a_torn_end_is_not(direc
     whole = manifest.read_bytes()
     offsets = fragment_offsets(whole)
     for offset in reversed(offsets):
-        damaged = bytearray(whole)
-        damaged[offset + 5] ^= 0x40
-        manifest.write_bytes(damaged)
-        assert "cannot be read" in refusal(server), offset
+        too_long = bytearray(whole)
+        too_long[offset + 5] ^= 0x40
+        for damaged in too_long, whole[:offset], whole[:offset] + bytes(7) + whole[offset + 7:]:
+            manifest.write_bytes(damaged)
+            assert f"cannot be read: its MANIFEST is damaged at byte {offset};" in refusal(server)
     manifest.write_bytes(whole + whole[offsets[-1]:-1])
     with server.start().wait_ready().client() as client:
         assert client("mget", 0, 1, 2) == [b"value"] * 3

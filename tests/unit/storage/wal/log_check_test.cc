@@ -98,7 +98,7 @@ TEST_F(LogCheck, TheSyncMarkTellsADamagedLastEntryFromATornOne) {
   const auto begins = Write(1, {EntryBytes(10, true), EntryBytes(11, true)});
   const size_t end = std::filesystem::file_size(PathOf(1));
   Damage(1, begins[1] + 50);
-  SyncMarkWriter mark(directory_.path(), 1);
+  SyncMarkWriter mark(directory_.path(), MarkedFile::kLog, 1);
   mark.OnSynced(begins[1]);
   EXPECT_TRUE(Find().empty());
   EXPECT_FALSE(HasDoubtfulTail(directory_.path()));

@@ -2,68 +2,83 @@
 
 #include <gtest/gtest.h>
 
+#include <filesystem>
+#include <fstream>
 #include <string>
 #include <vector>
 
 #include "base/random.h"
+#include "tests/fixtures/store_fixture.h"
+#include "wal/log_file_system.h"
 #include "wal/log_format.h"
+#include "wal/log_writer.h"
+#include "wal/sync_mark.h"
 
 namespace kindred {
 namespace {
 
-struct Fragments {
-  std::string block;
-  std::vector<size_t> offsets;
-};
-
-Fragments RandomFragments(uint64_t seed) {
-  Random random(seed);
-  Fragments fragments;
-  for (int count = 0; count < 8; ++count) {
-    std::string data(random.Below(count == 3 ? 400 : 60), '\0');
-    for (char& byte : data) byte = static_cast<char>(random.Below(2) * random.Below(256));
-    const uint64_t header = FragmentChecksum(FragmentType::kFull, data) | data.size() << 32 |
-                            static_cast<uint64_t>(FragmentType::kFull) << 48;
-    fragments.offsets.push_back(fragments.block.size());
-    for (size_t i = 0; i < kFragmentHeaderBytes; ++i)
-      fragments.block.push_back(static_cast<char>(header >> (8 * i)));
-    fragments.block += data;
-  }
-  return fragments;
-}
-
+// A manifest of several blocks, all of whose records but the last were synced.
 class ManifestCheck : public testing::TestWithParam<uint64_t> {
  protected:
-  const Fragments whole_ = RandomFragments(GetParam());
+  void SetUp() override {
+    std::ofstream(directory_ / "CURRENT") << "MANIFEST-000007\n";
+    std::unique_ptr<rocksdb::WritableFile> file;
+    ASSERT_TRUE(LogAheadEnv()->NewWritableFile(path_, &file, rocksdb::EnvOptions()).ok());
+    Random random(GetParam());
+    LogWriter writer;
+    while (whole_.size() < 2 * kLogBlockBytes + 100) {
+      begins_.push_back(whole_.size());
+      const size_t size = 1 + random.Below(random.Below(2) == 0 ? 10 : 8000);
+      whole_ += writer.Append(std::string(size, 'r'));
+      ASSERT_TRUE(file->Append(whole_.substr(begins_.back())).ok());
+    }
+    ASSERT_TRUE(file->Sync().ok());
+    synced_ = whole_.size();
+    whole_ += writer.Append("not synced");
+  }
+
+  std::optional<uint64_t> DamageIn(const std::string& bytes) {
+    std::ofstream(path_, std::ios::binary) << bytes;
+    return FindManifestDamage(directory_.path());
+  }
+
+  TemporaryDirectory directory_;
+  const std::string path_ = directory_ / "MANIFEST-000007";
+  std::string whole_;
+  size_t synced_ = 0;
+  std::vector<size_t> begins_;  // of the synced records
 };
 
-INSTANTIATE_TEST_SUITE_P(Seeds, ManifestCheck, testing::Range<uint64_t>(1, 6));
+INSTANTIATE_TEST_SUITE_P(Seeds, ManifestCheck, testing::Range<uint64_t>(1, 4));
 
-TEST_P(ManifestCheck, ACrashMayCutItAnywhere) {
-  for (size_t bytes = 0; bytes <= whole_.block.size(); ++bytes)
-    EXPECT_FALSE(HasDamagedLength(whole_.block.substr(0, bytes))) << bytes;
-}
-
-TEST_P(ManifestCheck, APowerCutMayLeaveZerosBeforeALaterPart) {
-  std::string block = whole_.block;
-  block.replace(whole_.offsets[3], 10, 10, '\0');
-  EXPECT_FALSE(HasDamagedLength(block));
-}
-
-TEST_P(ManifestCheck, ALengthPastTheEndIsDamageInAnyFragment) {
-  for (const size_t offset : whole_.offsets) {
-    std::string block = whole_.block;
-    block[offset + 5] ^= 0x10;
-    EXPECT_TRUE(HasDamagedLength(block)) << offset;
+TEST_P(ManifestCheck, ACrashMayTearWhatWasNotSynced) {
+  for (size_t bytes = synced_; bytes <= whole_.size(); ++bytes) {
+    EXPECT_EQ(DamageIn(whole_.substr(0, bytes)), std::nullopt) << bytes;
+    EXPECT_EQ(DamageIn(whole_.substr(0, bytes) + std::string(9, '\0') + "later"), std::nullopt);
   }
 }
 
-TEST_P(ManifestCheck, AnOverwrittenHeaderIsDamageIfAWholeFragmentFollows) {
-  for (size_t i = 0; i + 1 < whole_.offsets.size(); ++i) {
-    std::string block = whole_.block;
-    block.replace(whole_.offsets[i], kFragmentHeaderBytes, "damaged");
-    EXPECT_TRUE(HasDamagedLength(block)) << i;
+TEST_P(ManifestCheck, ALostEndIsDamage) {
+  for (const size_t begin : begins_) EXPECT_EQ(DamageIn(whole_.substr(0, begin)), begin);
+  EXPECT_NE(DamageIn(whole_.substr(0, synced_ - 1)), std::nullopt);
+}
+
+TEST_P(ManifestCheck, ZerosOrGarbageOverAnyHeaderAreDamage) {
+  for (const size_t begin : begins_) {
+    for (const char byte : {'\0', '\x7f'}) {
+      // A header may follow the padding of a block.
+      constexpr size_t kBytes = 2 * kFragmentHeaderBytes;
+      EXPECT_EQ(DamageIn(std::string(whole_).replace(begin, kBytes, kBytes, byte)), begin);
+    }
   }
+}
+
+TEST_P(ManifestCheck, TheMarksOfOtherFilesSayNothingOfIt) {
+  SyncMarkWriter(directory_.path(), MarkedFile::kLog, 7).OnSynced(1);
+  EXPECT_EQ(DamageIn(""), 0u);
+  SyncMarkWriter(directory_.path(), MarkedFile::kManifest, 6).OnSynced(synced_);
+  EXPECT_EQ(DamageIn(""), std::nullopt);
+  EXPECT_EQ(ReadSyncMark(directory_.path(), MarkedFile::kLog).value_or(SyncMark()).bytes, 1u);
 }
 
 }  // namespace
