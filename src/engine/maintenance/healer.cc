@@ -118,6 +118,8 @@ void Healer::NoteReturns(const ClusterView& view, uint64_t now_ms) {
   }
   std::erase_if(passed_over_, [&](Peer peer) { return !view.IsMember(peer); });
   const bool is_redealt = std::exchange(dealt_epoch_, view.dealt_epoch()) != view.dealt_epoch();
+  // One side deletes a vnode that has moved away, so all its keys would differ.
+  if (is_redealt) anti_entropy_.Restart();
   const bool is_minor = TakeOnlySyncStates(view) && !is_redealt;
   if ((passed_over_.empty() && !is_minor) || (is_redealt && !has_started))
     ForgetSlotsWithDead(deps_.stripes);

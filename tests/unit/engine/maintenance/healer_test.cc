@@ -6,6 +6,7 @@
 #include "request/locate.h"
 #include "store/keys.h"
 #include "tests/fixtures/node_fixture.h"
+#include "topology/planner.h"
 
 namespace kindred {
 namespace {
@@ -105,6 +106,26 @@ TEST_F(HealerTest, OneWalkCountsManyVnodesOverSeveralPages) {
   EXPECT_EQ(Total().keys, kKeys);
   EXPECT_EQ(store_.Scan({.from = {}, .until = {}, .entries_max = size_t{2} * kKeys}).size(),
             size_t{kKeys});
+}
+
+TEST_F(HealerTest, AWalkLeavesOutTheVnodesThatHaveMovedAwaySinceItBegan) {
+  settings_.anti_entropy_ms = 600'000;
+  Start(3);
+  Pass(100);
+  ASSERT_GT(shared_->counters().vnodes_to_compare(), 0u);
+  shared_->cluster().Install(*PlanReplicas(node_->view().topology(), 2));
+  size_t asked = 0;
+  for (int ms = 0; ms < 1000; ++ms) {
+    node_->OnTick(++now_ms_);
+    for (const auto& [peer, ask] : Sent<DigestAsk>()) {
+      const ReplicaSet& replicas = node_->view().ReplicasOf(ask.vnode);
+      EXPECT_TRUE(replicas.Has(kSelf) && replicas.Has(peer)) << ask.vnode;
+      Answer(peer, DigestTell{ask.id, false, {}, {}});
+      ++asked;
+    }
+  }
+  EXPECT_GT(asked, 0u);
+  EXPECT_EQ(shared_->counters().vnodes_to_compare(), 0u);
 }
 
 // Each scrub step reads the keys of one vnode.
