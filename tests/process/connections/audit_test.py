@@ -114,14 +114,14 @@ def test_a_change_whose_outcome_is_unknown_is_recorded_with_its_arguments(direct
     patient = ("--suspect-after-ms", 60000, "--request-timeout-ms", 60000)
     cluster = Cluster(directory, 2, (*JSON, *patient)).start()
     cluster[1].pause()
-    for command in (("acl", "setuser", "a", "+@all", "sesame"), ("client", "pause", 1)):
+    for command in (("acl", "setuser", "a", "+@all", "sesame"), ("client", "pause", 60000)):
         with cluster[0].client() as client:
             # The node reads both at once, so the second has begun when the first is answered.
             client.send_raw(client.encode("client", "setname", "gone") + client.encode(*command))
             client.read()
             client.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
         wait_until(lambda c=command: f"gone {c[0]} {c[1]}" in told(cluster[0], "name", "command"))
-    assert {"a +@all (redacted) unknown", "1 unknown"} <= set(told(cluster[0], "args", "outcome"))
+    assert {"a +@all (redacted) unknown", "60000 unknown"} <= set(told(cluster[0], "args", "outcome"))
 
 
 def test_http_the_console_and_the_tools_are_recorded(directory):
