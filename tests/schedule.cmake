@@ -59,6 +59,7 @@ set(KINDRED_LONG
   hostile_scripts:*many_large_scripts*
   http:*slow_senders*,*silent_idle*
   import:*outlasts_a_lost_majority*
+  join:*the_most_vnodes
   key_uses:*lru_spares*
   large_groups:*sorted_set*
   large_values:*small_commands_go_on,*without_starting_over*

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/container/inlined_vector.h"
+#include "absl/functional/function_ref.h"
 #include "base/check.h"
 #include "membership/gossip.h"
 #include "replica/stored_entries.h"
@@ -15,6 +16,26 @@
 #include "topology/vacancy.h"
 
 namespace kindred {
+namespace {
+
+// The first node of Topology::PreferenceList that fits. The whole list takes a walk over all vnodes
+// while a node holds none, and a view may need this for each vnode.
+std::optional<uint16_t> FirstPreferred(const Topology& topology, uint32_t vnode,
+                                       absl::FunctionRef<bool(uint16_t)> fits) {
+  std::vector<uint16_t> fitting;
+  for (size_t node = 0; node < topology.nodes().size(); ++node) {
+    if (fits(static_cast<uint16_t>(node))) fitting.push_back(static_cast<uint16_t>(node));
+  }
+  if (fitting.empty()) return {};
+  for (uint32_t step = 0; fitting.size() > 1 && step < topology.vnode_count(); ++step) {
+    for (uint16_t node : topology.ReplicasOf((vnode + step) % topology.vnode_count())) {
+      if (std::ranges::binary_search(fitting, node)) return node;
+    }
+  }
+  return fitting.front();
+}
+
+}  // namespace
 
 ClusterView::ClusterView(std::shared_ptr<const Topology> topology,
                          const std::function<Peer(const NodeInfo&)>& peer_of,
@@ -213,7 +234,6 @@ Peer ClusterView::FindPrimary(uint32_t number, const ReplicaSet& replicas) const
     const bool has_to_write = passes_over || !replicas.Has(peer);
     return alive(peer) && !IsFilling(peer) && (!has_to_write || !refuses_writes(peer));
   };
-  // Most often it is a replica, and the rest of the preference list takes long to find.
   const auto holders = topology_->ReplicasOf(number);
   PeerList leaders;
   for (uint16_t node : holders) {
@@ -221,10 +241,7 @@ Peer ClusterView::FindPrimary(uint32_t number, const ReplicaSet& replicas) const
       leaders.push_back(members_[node]);
   }
   if (!leaders.empty()) return FirstChoiceOf(leaders);
-  const std::vector<uint16_t> others = topology_->PreferenceList(number);
-  const auto other = std::ranges::find_if(others, leads);
-  if (other != others.end()) return members_[*other];
-  return members_[holders.front()];
+  return members_[FirstPreferred(*topology_, number, leads).value_or(holders.front())];
 }
 
 PeerList ClusterView::OrderToAsk(uint32_t vnode) const {

@@ -131,4 +131,10 @@ def test_one_that_is_started_anew_to_join_does_no_harm(directory):
     check(other, *cluster)
 
 
+def test_nodes_join_a_cluster_with_the_most_vnodes(directory):
+    cluster = Cluster(directory, 3, ("--vnodes", 16384)).start()
+    fill(cluster[0])
+    check(*cluster)
+
+
 run(globals())
