@@ -120,9 +120,24 @@ void Healer::NoteReturns(const ClusterView& view, uint64_t now_ms) {
   const bool is_redealt = std::exchange(dealt_epoch_, view.dealt_epoch()) != view.dealt_epoch();
   // One side deletes a vnode that has moved away, so all its keys would differ.
   if (is_redealt) anti_entropy_.Restart();
+  const std::vector<Peer> former_primaries = primaries_;
   const bool is_minor = TakeOnlySyncStates(view) && !is_redealt;
   if ((passed_over_.empty() && !is_minor) || (is_redealt && !has_started))
     ForgetSlotsWithDead(deps_.stripes);
+  FindDeadAsNewPrimary(former_primaries, view);
+}
+
+// No comparison follows when a node that has caught up takes its vnodes back.
+void Healer::FindDeadAsNewPrimary(const std::vector<Peer>& former, const ClusterView& view) {
+  if (deps_.settings.settle_after_ms == 0 || view.has_single_copies()) return;
+  const auto is_away = [this](Peer peer) { return passed_over_.contains(peer); };
+  std::vector<uint32_t> vnodes;
+  for (uint32_t vnode = 0; vnode < std::min(former.size(), primaries_.size()); ++vnode) {
+    const bool is_new = primaries_[vnode] == kSelf && former[vnode] != kSelf;
+    if (is_new && std::ranges::none_of(view.ReplicasOf(vnode), is_away)) vnodes.push_back(vnode);
+  }
+  if (!vnodes.empty()) ForgetSlotsWithDead(deps_.stripes);
+  for (uint32_t vnode : vnodes) DigestsOf(vnode);
 }
 
 // Whether the view is new for a member's SyncState, and has the same primaries.

@@ -156,6 +156,7 @@ class Healer : private AntiEntropy::Host {
   void Count(Walk& walk, const Page& page);
   void NoteReturns(const ClusterView& view, uint64_t now_ms);
   bool TakeOnlySyncStates(const ClusterView& view);
+  void FindDeadAsNewPrimary(const std::vector<Peer>& former, const ClusterView& view);
   void CompareWithReturned(Peer peer);
   void Start(Walk walk);
   void GoOn(const Turn& turn);

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "request/locate.h"
@@ -248,6 +249,43 @@ TEST_F(SettlerTest, AReadLeavesOutWhatMayHaveBeenBuriedSince) {
   Answer(asks[0].first, old);
   Answer(asks[1].first, settled);
   EXPECT_EQ(Sent<Ask>().size(), 2u) << "it begins anew";
+}
+
+class ComparingSettlerTest : public SettlerTest {
+ protected:
+  ComparingSettlerTest() { settings_.anti_entropy_ms = 600'000; }
+
+  // Meanwhile the others have the same as this node.
+  std::vector<std::pair<Peer, SettleAsk>> AsksWithin(uint64_t ms) {
+    std::vector<std::pair<Peer, SettleAsk>> asks;
+    for (uint64_t passed = 0; passed < ms; ++passed) {
+      Pass(1);
+      const Outbox out = ServeDisk();
+      for (const auto& [peer, ask] : SentIn<DigestAsk>(out))
+        Answer(peer, DigestTell{ask.id, false, {}, {}});
+      for (const auto& ask : SentIn<SettleAsk>(out)) asks.push_back(ask);
+    }
+    return asks;
+  }
+};
+
+TEST_F(ComparingSettlerTest, ANewPrimaryDoesNotWaitForTheNextComparison) {
+  AsksWithin(kAfterMs);
+  ASSERT_EQ(shared_->counters().vnodes_to_compare(), 0u);
+  const auto is_second = [&] {
+    const ReplicaSet& replicas = node_->view().ReplicasOf(vnode_);
+    return replicas.first() == 1 && replicas.begin()[1] == kSelf;
+  };
+  for (int i = 0; !is_second(); ++i)
+    vnode_ = LocateKey(node_->view().topology(), std::to_string(i), 0, &record_key_);
+  Bury();
+  ASSERT_TRUE(AsksWithin(2 * kAfterMs).empty());
+
+  shared_->cluster().SetSyncState(1, {.is_catching_up = true, .yields = true});
+  const auto asks = AsksWithin(kAfterMs + kRestMs);
+  ASSERT_EQ(node_->view().PrimaryOf(vnode_), kSelf);
+  ASSERT_EQ(asks.size(), 2u);
+  EXPECT_EQ(asks[0].second.items.at(0).key, record_key_);
 }
 
 class SmallSettlerTest : public SettlerTest {
