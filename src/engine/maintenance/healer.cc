@@ -127,7 +127,8 @@ void Healer::NoteReturns(const ClusterView& view, uint64_t now_ms) {
   FindDeadAsNewPrimary(former_primaries, view);
 }
 
-// No comparison follows when a node that has caught up takes its vnodes back.
+// Only a primary collects tombstones, and the former one drops those that it had not finished.
+// Counting their slots finds them; no comparison may be left that would do so.
 void Healer::FindDeadAsNewPrimary(const std::vector<Peer>& former, const ClusterView& view) {
   if (deps_.settings.settle_after_ms == 0 || view.has_single_copies()) return;
   const auto is_away = [this](Peer peer) { return passed_over_.contains(peer); };

@@ -29,8 +29,8 @@
 //       |--- Settle keys, digests, fence --->|
 //
 // The stripes report new tombstones. While a needed node is down, they are kept. When it returns,
-// the Healer rescans the slots with tombstones, which reports them again. state/floors.h tells
-// which replica holds up the collection.
+// the Healer rescans the slots with tombstones, which reports them again. It also does so for a
+// vnode whose primary this node becomes. state/floors.h tells which replica holds up collection.
 //
 // Each loop's Node has one, for its own stripes.
 #ifndef KINDRED_MAINTENANCE_SETTLER_H_
