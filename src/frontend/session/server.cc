@@ -283,9 +283,9 @@ const SessionCommand* Server::SessionCommandOf(const CommandRow* row) const {
 std::vector<std::pair<std::string, std::string>> Server::ConfigGet(
     std::span<const std::string_view> patterns) const {
   Config now = config();
-  if (const uint32_t replicas = shared_.cluster().view()->topology().replicas_wanted();
-      replicas != 0) {
-    now.Set("replicas", std::to_string(replicas)).IgnoreError();
+  if (const auto view = shared_.cluster().view(); view->topology().replicas_wanted() != 0) {
+    now.Set("replicas", std::to_string(view->topology().replicas_wanted())).IgnoreError();
+    now.Set("vnodes", std::to_string(view->topology().vnode_count())).IgnoreError();
   }
   const bool are_all_names = std::ranges::all_of(patterns, IsOptionName);
   std::vector<std::pair<std::string, std::string>> found;

@@ -57,6 +57,15 @@ def refused(*command):
     return err
 
 
+def test_a_node_that_has_joined_shows_the_vnodes_of_its_cluster(directory):
+    first = start_alone(directory, "a")
+    second = Server(f"{directory}/b", free_port(), "--vnodes", 16).start().wait_ready()
+    code, out, err = run_binary("join", at(second), at(first), seconds=150.0)
+    assert code == 0, out + err
+    with second.client() as client:
+        assert client("config", "get", "vnodes") == [b"vnodes", b"64"]
+
+
 def test_a_running_node_joins(directory):
     first, second = start_alone(directory, "a"), start_alone(directory, "b")
     fill(first)
