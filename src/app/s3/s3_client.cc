@@ -31,6 +31,7 @@ constexpr std::string_view kTransientCodes[] = {
 constexpr std::pair<std::string_view, std::string_view> kAdviceByCode[] = {
     {"AuthorizationHeaderMalformed", "check AWS_REGION"},
     {"ExpiredToken", "renew AWS_SESSION_TOKEN"},
+    {"IncompleteBody", "MinIO also answers so when its disk is full"},
     {"InvalidAccessKeyId", "check AWS_ACCESS_KEY_ID"},
     {"InvalidPart", "if the server needs parts of equal size, set KINDRED_S3_PART_MIB"},
     {"InvalidToken", "check AWS_SESSION_TOKEN"},
@@ -190,7 +191,7 @@ absl::StatusOr<S3Response> S3Client::SendOnce(const S3Request& request) {
 
 absl::StatusOr<S3Response> S3Client::Send(const S3Request& request) {
   uint64_t backoff_ms = kFirstBackoffMs;
-  // Any of them may name the cause: a MinIO whose disk is full also says that the body was short.
+  // Any of them may name the cause.
   std::vector<std::string> errors;
   for (int attempts = 1;; ++attempts) {
     auto response = SendOnce(request);

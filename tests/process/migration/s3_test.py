@@ -225,6 +225,7 @@ def test_errors_are_clear_hold_no_secret_and_remove_no_backup(directory):
             with variables(AWS_SECRET_ACCESS_KEY=secret):
                 fails("AWS_SECRET_ACCESS_KEY", *backup)
         for words, reply in (("disk is full", error(507, "XMinioStorageFull")),
+                             ("MinIO also answers so", error(400, "IncompleteBody")),
                              ("AWS_SESSION_TOKEN", error(400, "ExpiredToken", "the-token is old")),
                              ("AWS_REGION=far", (301, "", {"x-amz-bucket-region": "far"})),
                              ("status 502", (502, "<html>", {})), ("cannot be written", None)):
